@@ -230,7 +230,7 @@ final class BlockingBulkTest {
         .redis()
         .setInterceptor(
             request ->
-                request.runs("-- GET_OR_ACQUIRE:")
+                request.name().startsWith("EVAL")
                         && new String(request.keys().get(0), UTF_8).equals("d:k1")
                     ? RequestFate.LOST_REQUEST
                     : RequestFate.DELIVERED);
