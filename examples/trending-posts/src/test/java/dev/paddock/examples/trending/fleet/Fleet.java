@@ -79,6 +79,16 @@ final class Fleet implements AutoCloseable {
    */
   List<Instance> start(List<String> names, String... properties)
       throws IOException, InterruptedException {
+    return start(names, false, properties);
+  }
+
+  /**
+   * The same.
+   *
+   * @param aheadOfTime whether their beans are those that the build has generated code for
+   */
+  List<Instance> start(List<String> names, boolean aheadOfTime, String... properties)
+      throws IOException, InterruptedException {
     List<Instance> started = new ArrayList<>();
     for (String name : names) {
       List<String> words =
@@ -88,6 +98,7 @@ final class Fleet implements AutoCloseable {
                   "-Xmx256m",
                   "-XX:+UseSerialGC",
                   "-XX:TieredStopAtLevel=1",
+                  "-Dspring.aot.enabled=" + aheadOfTime,
                   "-jar",
                   MODULE.resolve("target/trending-posts.jar").toString(),
                   "--instance=" + name,
@@ -161,7 +172,7 @@ final class Fleet implements AutoCloseable {
     private void awaitPort() throws IOException, InterruptedException {
       long start = System.nanoTime();
       while (port == 0) {
-        String output = Files.readString(log, UTF_8);
+        String output = output();
         Matcher found = PORT.matcher(output);
         if (found.find()) {
           port = Integer.parseInt(found.group(1));
@@ -171,6 +182,10 @@ final class Fleet implements AutoCloseable {
           TimeUnit.MILLISECONDS.sleep(100);
         }
       }
+    }
+
+    String output() throws IOException {
+      return Files.readString(log, UTF_8);
     }
 
     String name() {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two processes of the application, with real servers. */
+/** Two processes of the application, one of them processed ahead of time, with real servers. */
 @Tag("any-jdk")
 final class TrendingPostsIT {
   private static final int VOTES = 20_000;
@@ -46,7 +46,9 @@ final class TrendingPostsIT {
   @Timeout(600)
   void twoInstances_askedForAColdBoardByMany_computeItOnce() throws Exception {
     try (Fleet fleet = new Fleet(VOTES)) {
-      List<Fleet.Instance> instances = fleet.start(List.of("a", "b"), PATIENCE);
+      List<Fleet.Instance> instances = new ArrayList<>(fleet.start(List.of("a"), PATIENCE));
+      instances.addAll(fleet.start(List.of("b"), true, PATIENCE));
+      assertThat(instances.get(1).output()).contains("Starting AOT-processed");
       List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
 
       // Nobody can read the votes until all requests are there.
