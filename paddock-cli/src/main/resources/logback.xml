@@ -12,6 +12,8 @@
   <logger name="io.lettuce.core.cluster.topology" level="ERROR"/>
   <logger name="io.lettuce.core.RedisChannelHandler" level="ERROR"/>
   <logger name="io.lettuce.core.RedisClient" level="ERROR"/>
+  <!-- The soak's own network has no hardware address, and needs none. -->
+  <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="stderr"/>
   </root>

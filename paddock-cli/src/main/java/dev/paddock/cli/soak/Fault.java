@@ -25,6 +25,10 @@ enum Fault {
   LINK_SLOW(false, "link slow"),
   /** What a worker sends, or what it would hear, is swallowed. */
   LINK_ONE_WAY(false, "link one-way"),
+  /** All packets from and to a server that takes writes are dropped. */
+  PARTITION(true, "partition"),
+  /** Only those between it and other servers: workers go on using it while it is replaced. */
+  SPLIT_BRAIN(true, "split brain"),
   /** CLIENT PAUSE. */
   CLIENT_PAUSE(false, "CLIENT PAUSE"),
   /** CLIENT KILL of all clients. */

@@ -7,7 +7,6 @@ package dev.paddock.cli.soak;
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerClocks;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -24,11 +23,10 @@ interface Field extends AutoCloseable {
    * Starts servers.
    *
    * @param topology how they are arranged
-   * @param clocks moves their clocks; null if that can't be done
+   * @param program runs a server; null for the test kit's choice
    * @return servers that are ready
    */
-  static Field start(Topology topology, @Nullable ServerClocks clocks) {
-    Path program = clocks == null ? null : clocks.program(RedisServerProcess.installed());
+  static Field start(Topology topology, @Nullable Path program) {
     return switch (topology) {
       case SINGLE -> SingleField.start(program);
       case REDLOCK -> RedlockField.start(program);

@@ -47,6 +47,7 @@ final class Nemesis {
   private final Crew crew;
   private final History history;
   private final @Nullable ServerClocks clocks;
+  private final @Nullable Partitions partitions;
   private final PrintStream progress;
   private final long startNanos = System.nanoTime();
   private final Map<Fault, Integer> injected = new EnumMap<>(Fault.class);
@@ -61,6 +62,7 @@ final class Nemesis {
       Crew crew,
       History history,
       @Nullable ServerClocks clocks,
+      @Nullable Partitions partitions,
       Map<Fault, String> leftOut,
       PrintStream progress) {
     this.random = new SplittableRandom(seed);
@@ -68,6 +70,7 @@ final class Nemesis {
     this.crew = crew;
     this.history = history;
     this.clocks = clocks;
+    this.partitions = partitions;
     this.leftOut = leftOut;
     this.progress = progress;
   }
@@ -174,7 +177,7 @@ final class Nemesis {
       case LINK_CUT, LINK_SLOW, LINK_ONE_WAY -> {
         return injectLink(fault, slot);
       }
-      case SERVER_KILL, FAILOVER, SLOT_MOVE -> {
+      case SERVER_KILL, FAILOVER, SLOT_MOVE, PARTITION, SPLIT_BRAIN -> {
         tell(fault, "of those that take writes: " + field.whoRules());
         return injectAlone(fault);
       }
@@ -242,17 +245,17 @@ final class Nemesis {
     }
   }
 
-  private Healing injectAlone(Fault fault) {
+  private Healing injectAlone(Fault fault) throws InterruptedException {
     if (fault == Fault.SLOT_MOVE) {
       field.moveSlot(random);
       return () -> {};
     }
     History.Time time = history.forgetful(System.nanoTime());
     try {
-      if (fault == Fault.SERVER_KILL) {
-        field.kill(random);
-      } else {
-        field.failOver(random);
+      switch (fault) {
+        case SERVER_KILL -> field.kill(random);
+        case FAILOVER -> field.failOver(random);
+        default -> cutOff(fault, field.writable(random));
       }
       field.awaitSettled();
     } finally {
@@ -260,6 +263,23 @@ final class Nemesis {
       crew.serversAre(field.pids());
     }
     return () -> {};
+  }
+
+  private void cutOff(Fault fault, RedisServerProcess server) throws InterruptedException {
+    if (partitions == null) {
+      throw new SoakException("packets can't be dropped");
+    }
+    if (fault == Fault.SPLIT_BRAIN) {
+      partitions.fromServers(server);
+    } else {
+      partitions.fromAll(server);
+    }
+    try {
+      // Long enough for the others to replace it.
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(7000, 10_000));
+    } finally {
+      partitions.heal();
+    }
   }
 
   private Healing injectServer(Fault fault, RedisServerProcess server, boolean already)

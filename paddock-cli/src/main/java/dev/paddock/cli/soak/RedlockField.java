@@ -81,7 +81,12 @@ final class RedlockField implements Field {
   @Override
   public Map<Fault, String> leftOut() {
     return Map.of(
-        Fault.FAILOVER, "no replicas, which Redlock must not have", Fault.SLOT_MOVE, "no slots");
+        Fault.FAILOVER,
+        "no replicas, which Redlock must not have",
+        Fault.SPLIT_BRAIN,
+        "the servers know nothing of each other",
+        Fault.SLOT_MOVE,
+        "no slots");
   }
 
   @Override

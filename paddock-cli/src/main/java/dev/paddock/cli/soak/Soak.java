@@ -54,7 +54,11 @@ final class Soak implements AutoCloseable {
   private final PrintStream progress;
   private final Path folder;
   private final @Nullable ServerClocks clocks;
-  private final String whyNoClocks;
+  private final @Nullable Partitions partitions;
+
+  /** Faults that this machine can't have, and why. */
+  private final Map<Fault, String> impossible = new EnumMap<>(Fault.class);
+
   private final @Nullable Database database;
   private volatile @Nullable History current;
   private volatile @Nullable Crew crew;
@@ -77,6 +81,10 @@ final class Soak implements AutoCloseable {
       boolean stampede,
       boolean register,
       List<String> faults) {
+
+    boolean includes(Fault fault) {
+      return faults.isEmpty() || faults.contains(fault.option());
+    }
 
     /** Returns the command that does the same again. */
     String command() {
@@ -106,17 +114,8 @@ final class Soak implements AutoCloseable {
     this.progress = progress;
     this.folder = Files.createTempDirectory("paddock-soak-");
     Connections.beQuiet();
-    ServerClocks found = null;
-    String why = "";
-    try {
-      found = ServerClocks.in(Files.createDirectory(folder.resolve("clocks")));
-      checkClocks(found);
-    } catch (IllegalStateException e) {
-      found = null;
-      why = String.valueOf(e.getMessage());
-    }
-    clocks = found;
-    whyNoClocks = why;
+    partitions = findPartitions();
+    clocks = findClocks();
     if (settings.register()) {
       // Another user's program needs to pass through.
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
@@ -125,6 +124,37 @@ final class Soak implements AutoCloseable {
     } else {
       database = null;
     }
+  }
+
+  private @Nullable Partitions findPartitions() throws InterruptedException {
+    try {
+      return Partitions.inOwnNetwork(folder);
+    } catch (SoakException e) {
+      impossible.put(Fault.PARTITION, String.valueOf(e.getMessage()));
+      impossible.put(Fault.SPLIT_BRAIN, String.valueOf(e.getMessage()));
+      return null;
+    }
+  }
+
+  private @Nullable ServerClocks findClocks() throws IOException {
+    try {
+      ServerClocks found = ServerClocks.in(Files.createDirectory(folder.resolve("clocks")));
+      checkClocks(found);
+      return found;
+    } catch (IllegalStateException e) {
+      impossible.put(Fault.CLOCK_JUMP, String.valueOf(e.getMessage()));
+      return null;
+    }
+  }
+
+  /**
+   * Returns what runs a server so that it can suffer all faults; null for the test kit's choice.
+   */
+  private @Nullable Path program() throws IOException {
+    Path server = clocks == null ? null : clocks.program(RedisServerProcess.installed());
+    return partitions == null
+        ? server
+        : partitions.program(server == null ? RedisServerProcess.bundled() : server);
   }
 
   private static void checkClocks(ServerClocks clocks) {
@@ -204,7 +234,7 @@ final class Soak implements AutoCloseable {
     long startNanos = System.nanoTime();
     long sourceLoads = 0;
     Nemesis nemesis = null;
-    try (Field field = Field.start(topology, clocks)) {
+    try (Field field = Field.start(topology, program())) {
       Truth truth = stampede ? Truth.open(source) : null;
       if (database != null) {
         try (Connection connection = database.connect()) {
@@ -234,7 +264,14 @@ final class Soak implements AutoCloseable {
           startNanos = System.nanoTime();
           nemesis =
               new Nemesis(
-                  seeds.nextLong(), field, workers, history, clocks, leftOut(field), progress);
+                  seeds.nextLong(),
+                  field,
+                  workers,
+                  history,
+                  clocks,
+                  partitions,
+                  leftOut(field),
+                  progress);
           watch.start();
           nemesis.run(startNanos + nanos);
           recover(history, workers, stampede);
@@ -300,11 +337,9 @@ final class Soak implements AutoCloseable {
   private Map<Fault, String> leftOut(Field field) {
     Map<Fault, String> all = new EnumMap<>(Fault.class);
     all.putAll(field.leftOut());
-    if (clocks == null) {
-      all.put(Fault.CLOCK_JUMP, whyNoClocks);
-    }
+    all.putAll(impossible);
     for (Fault fault : Fault.values()) {
-      if (!settings.faults().isEmpty() && !settings.faults().contains(fault.option())) {
+      if (!settings.includes(fault)) {
         all.put(fault, "not chosen");
       }
     }
@@ -386,9 +421,13 @@ final class Soak implements AutoCloseable {
     Map<String, String> leftOut = new TreeMap<>();
     if (!settings.faults().isEmpty()) {
       remarks.add("of the faults only " + String.join(", ", settings.faults()));
-    } else if (clocks == null) {
-      leftOut.put(Fault.CLOCK_JUMP.description(), whyNoClocks);
     }
+    impossible.forEach(
+        (fault, why) -> {
+          if (settings.includes(fault)) {
+            leftOut.put(fault.description(), why);
+          }
+        });
     return new Report.Part(
         topology.option(),
         topology.description(),

@@ -85,8 +85,8 @@ public final class SoakCommand implements Callable<Integer> {
       split = ",",
       description =
           "only these faults, of: worker-stop, worker-kill, server-stop, server-kill, link-cut,"
-              + " link-slow, link-one-way, client-pause, client-kill, script-flush, out-of-memory,"
-              + " failover, slot-move, clock-jump (default: all)")
+              + " link-slow, link-one-way, partition, split-brain, client-pause, client-kill,"
+              + " script-flush, out-of-memory, failover, slot-move, clock-jump (default: all)")
   private List<String> faults = new ArrayList<>();
 
   @Option(names = "--json", description = "print one JSON object in place of the table")

@@ -7,6 +7,7 @@ package dev.paddock.cli.soak;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.process.Json;
 import java.io.IOException;
@@ -19,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The jar as it is shipped, with servers, workers and faults of its own, for a minute. */
 @Tag("any-jdk")
@@ -28,7 +31,11 @@ final class SoakIT {
   @TempDir private Path folder;
 
   private Process start(String... options) throws IOException {
-    List<String> command = new ArrayList<>();
+    return start(List.of(), options);
+  }
+
+  private Process start(List<String> wrapper, String... options) throws IOException {
+    List<String> command = new ArrayList<>(wrapper);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.add("-jar");
     command.add(Path.of(System.getProperty("basedir", "."), "target", "paddock.jar").toString());
@@ -62,6 +69,9 @@ final class SoakIT {
     Report.Part part = report.topologies().get(0);
     assertThat(part.operations()).describedAs(story).isGreaterThan(1000);
     assertThat(part.faults()).describedAs(story).hasSizeGreaterThanOrEqualTo(4);
+    assertThat(part.leftOut())
+        .describedAs("in the machine's own network")
+        .containsKeys("partition", "split brain");
     assertThat(part.stampede().get("loads")).isPositive();
     // A worker may be killed after it has told of a load and before it reads the source.
     long loads = part.stampede().getOrDefault("loads", 0L);
@@ -74,6 +84,39 @@ final class SoakIT {
             twin -> {
               assertThat(twin.acknowledged()).isPositive();
               assertThat(twin.rejected()).isPositive();
+              assertThat(twin.lost()).isZero();
+            });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"single, split-brain", "cluster, partition"})
+  void soak_serverCutOffByDroppedPackets_isReplacedAndNoFencedUpdateIsLost(
+      String topology, String fault) throws Exception {
+    assumeTrue(
+        new ProcessBuilder("sh", "-c", "unshare --net nft list tables").start().waitFor() == 0,
+        "needs root, network namespaces and nft");
+
+    Process process =
+        start(
+            List.of("unshare", "--net"),
+            "--minutes=0.5",
+            "--topology=" + topology,
+            "--faults=" + fault,
+            "--seed=9",
+            "--json");
+    boolean ended = process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
+    process.destroy();
+
+    String story = printed("err") + printed("out");
+    assertThat(ended).describedAs(story).isTrue();
+    Report report = Json.read(printed("out"), Report.class);
+    assertThat(report.violations()).describedAs(story).isZero();
+    Report.Part part = report.topologies().get(0);
+    assertThat(part.stampede().get("takeovers")).describedAs(story).isPositive();
+    assertThat(part.register().get("fenced"))
+        .satisfies(
+            twin -> {
+              assertThat(twin.acknowledged()).isPositive();
               assertThat(twin.lost()).isZero();
             });
   }
