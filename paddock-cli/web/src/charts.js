@@ -384,10 +384,15 @@ export class SourceChart {
     this.element = element;
   }
 
-  show(model, max) {
-    this.args = [model, max];
+  /** Shows a run, on scales that hold all of `compared`: one load must not look as tall as two hundred. */
+  show(model, max, compared) {
+    this.args = [model, max, compared];
     const width = this.element.clientWidth;
-    const queries = model.queries(width < 480 ? 24 : 48);
+    const slices = width < 480 ? 24 : 48;
+    const most = (values) => compared.flatMap(values).reduce((a, b) => Math.max(a, b), 0);
+    this.rateMax = most((each) => each.queries(slices).y);
+    this.onceMax = most((each) => each.loadsAtOnce().map((step) => step[1]));
+    const queries = model.queries(slices);
     const once = model.loadsAtOnce();
     const xs = [...new Set([0, max, ...queries.x, ...once.map((s) => s[0])])].sort((a, b) => a - b);
     const byX = new Map(queries.x.map((x, i) => [x, queries.y[i]]));
@@ -413,8 +418,8 @@ export class SourceChart {
           cursor: cursor(),
           scales: {
             x: { time: false, range: (u, min, m) => [min ?? 0, m ?? 1] },
-            y: { range: (u, lo, hi) => [0, Math.max(1, hi * 1.1)] },
-            n: { range: (u, lo, hi) => [0, Math.max(2, hi * 1.1)] },
+            y: { range: () => [0, Math.max(1, this.rateMax * 1.1)] },
+            n: { range: () => [0, Math.max(2, this.onceMax * 1.1)] },
           },
           axes: [
             axisX(),
@@ -444,7 +449,8 @@ export class SourceChart {
       if (!ys[i]) continue;
       const from = u.valToPos(xs[i] - this.barMs / 2, 'x', true);
       const to = u.valToPos(xs[i] + this.barMs / 2, 'x', true);
-      const top = u.valToPos(ys[i], 'y', true);
+      // A single load stays visible beside a stampede.
+      const top = Math.min(u.valToPos(ys[i], 'y', true), zero - 3 * devicePixelRatio);
       fill.rect(from + 0.5, top, Math.max(1, to - from - 1), zero - top);
     }
     return { fill, stroke: null };

@@ -268,7 +268,7 @@ class Side {
       this.lanesChart.querySelector('.keys').replaceChildren(...keys.map((name) => key(name, BARS[name] ?? SIGNS[name].label)));
     }
     if (loads) {
-      this.source.show(this.model, max.time);
+      this.source.show(this.model, max.time, max.models);
       this.answers.show(this.model, max.answer);
     }
     if (this.details.open) this.fillMarks();
@@ -329,6 +329,7 @@ function redraw() {
     side.draw({
       time: limit(shown.map((s) => s.model.duration())),
       answer: limit(shown.map((s) => s.model.answerTimes().pop() ?? 0)),
+      models: shown.map((s) => s.model),
     });
   }
 }

@@ -4,6 +4,8 @@
  */
 package dev.paddock.cli.lab;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.util.List;
 /** Takes the pictures of the documentation: runs are run for it, nothing in them is made up. */
 final class Screenshots {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(4);
+  private static final int TERMINAL_WIDTH = 960;
   private static final String OVER =
       "document.documentElement.dataset.state === 'done' && !!window.paddockLab";
 
@@ -59,6 +62,12 @@ final class Screenshots {
           out.println("Saved " + file);
         }
       }
+      browser.look(TERMINAL_WIDTH, 1200, 1, true);
+      browser.open(ToolPicture.page());
+      Number height = (Number) requireNonNull(browser.evaluate("document.body.offsetHeight"));
+      Path file = folder.resolve("tools.png");
+      Files.write(file, browser.picture(TERMINAL_WIDTH, height.intValue()));
+      out.println("Saved " + file);
     }
   }
 }

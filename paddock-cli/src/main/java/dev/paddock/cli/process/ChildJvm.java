@@ -69,6 +69,20 @@ public final class ChildJvm {
    */
   public static ChildJvm start(String name, String command, Ear ear, PrintStream complaints)
       throws IOException {
+    // Not inherited: it would hold this process's own standard error open.
+    ChildJvm child = new ChildJvm(name, builder(command).start());
+    inBackground(name, () -> child.listen(ear));
+    inBackground(name + " complaints", () -> child.passComplaintsOn(complaints));
+    return child;
+  }
+
+  /**
+   * Prepares another JVM of this program.
+   *
+   * @param arguments of the program
+   * @return what starts it
+   */
+  public static ProcessBuilder builder(String... arguments) {
     List<String> words = new ArrayList<>();
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.add("-Xmx256m");
@@ -77,12 +91,8 @@ public final class ChildJvm {
     words.add("-cp");
     words.add(System.getProperty("java.class.path"));
     words.add("dev.paddock.cli.PaddockCommand");
-    words.add(command);
-    // Not inherited: it would hold this process's own standard error open.
-    ChildJvm child = new ChildJvm(name, new ProcessBuilder(words).start());
-    inBackground(name, () -> child.listen(ear));
-    inBackground(name + " complaints", () -> child.passComplaintsOn(complaints));
-    return child;
+    words.addAll(List.of(arguments));
+    return new ProcessBuilder(words);
   }
 
   private static void inBackground(String name, Runnable task) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Help.Ansi;
 /**
  * What a command writes on: results on standard output, all else on standard error. Colours, and
  * progress that overwrites itself, are for terminals alone; NO_COLOR in the environment switches
- * colours off. One thread at a time.
+ * colours off, CLICOLOR_FORCE=1 on. One thread at a time.
  */
 public final class Screen {
   private static final int PROGRESS_WIDTH = 78;
@@ -47,8 +47,9 @@ public final class Screen {
    */
   public static Screen of(CommandLine command) {
     boolean terminal = isTerminal();
+    boolean forced = "1".equals(System.getenv("CLICOLOR_FORCE"));
     return new Screen(
-        command.getOut(), command.getErr(), terminal, terminal && Ansi.AUTO.enabled());
+        command.getOut(), command.getErr(), terminal, (terminal || forced) && Ansi.AUTO.enabled());
   }
 
   /** From Java 22 on there may be a console that is no terminal. */

@@ -253,6 +253,31 @@ final class LabPageIT {
   }
 
   @Test
+  void page_sameScales_holdForTheQueriesToTheSourceToo() throws Exception {
+    browser.look(1280, 900, 1, false);
+    browser.open(server.uri() + "#a=unprotected&b=paddock-wait&pb=2&cb=10" + SMALL + "&run=1");
+    browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
+    String alike =
+        "['y', 'n'].every(s => paddockLab.sides.a.source.plot.scales[s].max"
+            + " === paddockLab.sides.b.source.plot.scales[s].max)";
+    browser.awaitTrue(alike, LIMIT);
+
+    browser.evaluate("document.getElementById('same').click()");
+
+    browser.awaitTrue("!" + alike, LIMIT);
+  }
+
+  @Test
+  void toolPicture_showsWhatTheToolsPrintInTheirColours() throws Exception {
+    browser.open(ToolPicture.page());
+
+    assertThat(text("pre"))
+        .contains("nightly-report: held by", "posts:42: fresh", "outdated by its tag news")
+        .doesNotContain("\u001b");
+    assertThat(text(".code31").strip()).isEqualTo("FAULT");
+  }
+
+  @Test
   void page_stoppedWhileTheFirstRuns_saysSoOnBothSides() throws Exception {
     browser.look(1280, 900, 1, false);
     browser.open(server.uri() + "#a=redlock&b=paddock-wait" + SMALL);
