@@ -1005,6 +1005,8 @@ final class ScriptSequence implements AutoCloseable {
           }
         }
       }
+      // Else the next script, on another connection, may publish before the server has subscribed.
+      assertThat(hints(connection, new byte[0][])).isEmpty();
       return connection;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
