@@ -84,12 +84,16 @@ final class SimulateCommandTest {
   void simulate_ctrlC_printsTheReportAndExitsWith130() throws Exception {
     Process process =
         new ProcessBuilder(
+                // A build in the background of a script ignores SIGINT, and so would its children.
+                "perl",
+                "-e",
+                "$SIG{INT} = 'DEFAULT'; exec @ARGV",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
                 System.getProperty("java.class.path"),
                 SimulateCommand.class.getName(),
                 "--minutes",
-                "60",
+                "3",
                 "--world",
                 "cache")
             .start();
