@@ -45,6 +45,9 @@ import tools.jackson.databind.json.JsonMapper;
  *   <li>Numbers, text, booleans and enum constants are not converted into each other.
  *   <li>Offsets and zones of {@code java.time} are kept.
  *   <li>An object without any property is not encoded.
+ *   <li>A field with a getter is read back, also if it is final and has no setter.
+ *   <li>An object of a subclass comes back as one of the declared class, unless that names its
+ *       subtypes.
  * </ul>
  *
  * <p>A change of a type that Jackson can't see (the same property with another meaning) needs

@@ -46,6 +46,8 @@ final class StrictMapper {
 
   private static JsonMapper create() {
     return JsonMapper.builder()
+        // Else a final collection with a getter is written, and comes back empty.
+        .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
         .annotationIntrospector(new MissingIsRefused())
         // While a deployment rolls, the newer version writes properties that the older one reads.
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

@@ -53,7 +53,8 @@ final class StrictMapper {
         .enable(SerializationFeature.WRITE_ENUMS_USING_TO_STRING)
         .enable(DeserializationFeature.READ_ENUMS_USING_TO_STRING)
         .disable(MapperFeature.USE_GETTERS_AS_SETTERS)
-        .disable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
+        // Else a final collection with a getter is written, and comes back empty.
+        .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
         .annotationIntrospector(new MissingIsRefused())
         // While a deployment rolls, the newer version writes properties that the older one reads.
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
