@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  *     Paddock.Builder#startWithoutStore}; what happens to connections later is not told here
  * @param silentShards how many servers of the store have not answered of late, so that callers do
  *     not wait for them (the breaker is open); 0 as a rule
+ * @param sinceStoreFailure how long ago a command of a cache last failed, in whatever way; null if
+ *     none has. A store that is gone or refuses fails at once, which opens no breaker
  * @param flights how many keys this process loads, waits for, or remembers for a moment that
  *     another loads
  * @param leasesHeld how many fill leases this process holds
@@ -32,6 +34,7 @@ public record PaddockState(
     boolean open,
     boolean connected,
     int silentShards,
+    @Nullable Duration sinceStoreFailure,
     int flights,
     int leasesHeld,
     int overdueLoads,

@@ -189,6 +189,7 @@ public final class Engine {
         !isClosed(),
         connected,
         breaker.openShards(),
+        gateway.sinceFailure(),
         all,
         leases,
         overdue,

@@ -9,6 +9,7 @@ import dev.paddock.StoreException;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
+import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -33,6 +34,7 @@ final class Gateway {
   private final Breaker breaker;
   private final Events<CacheEvent> events;
   private final long timeoutMillis;
+  private volatile @Nullable Long failedNanos;
 
   Gateway(
       Environment env,
@@ -59,6 +61,12 @@ final class Gateway {
 
   long nanoTime() {
     return env.nanoTime();
+  }
+
+  /** How long ago a command last failed; null if none has. */
+  @Nullable Duration sinceFailure() {
+    Long failed = failedNanos;
+    return failed == null ? null : Duration.ofNanos(env.nanoTime() - failed);
   }
 
   /** Whether what was sent then has had its time. */
@@ -215,6 +223,7 @@ final class Gateway {
       StoreKey key,
       @Nullable Answer<T> answer,
       StoreException error) {
+    failedNanos = env.nanoTime();
     if (events.on()) {
       events.emit(new CacheEvent.StoreFailed(cache, key.toString(), operation, error));
     }

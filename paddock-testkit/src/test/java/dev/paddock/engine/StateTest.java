@@ -106,6 +106,19 @@ final class StateTest {
   }
 
   @Test
+  void storeThatFailsAtOnce_opensNoBreakerAndIsToldAllTheSame() {
+    Fleet fleet = new Fleet();
+    Fleet.Node node = fleet.node("a");
+    assertThat(node.paddock.state().sinceStoreFailure()).isNull();
+    fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
+    node.get("k");
+    fleet.advance(Duration.ofSeconds(3));
+    assertThat(node.paddock.state().silentShards()).isZero();
+    assertThat(node.paddock.state().sinceStoreFailure()).isEqualTo(Duration.ofSeconds(3));
+    fleet.assertAtRest();
+  }
+
+  @Test
   void startWithoutStore_loadsAloneUntilTheStoreIsThere() {
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       AtomicBoolean there = new AtomicBoolean();

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.PaddockState;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,6 +28,9 @@ record PaddockHealth(String status, Map<String, Object> details) {
   static final String DEGRADED = "DEGRADED";
   static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
 
+  /** Not just the last command: of a cluster that has lost one master most of them succeed. */
+  private static final Duration RECENT = Duration.ofSeconds(10);
+
   static PaddockHealth of(PaddockState state) {
     List<String> reasons = new ArrayList<>();
     if (!state.open()) {
@@ -34,8 +38,11 @@ record PaddockHealth(String status, Map<String, Object> details) {
     } else if (!state.connected()) {
       reasons.add("store not reached since the start: loads are not shared in the fleet");
     }
+    Duration sinceFailure = state.sinceStoreFailure();
     if (state.silentShards() > 0) {
       reasons.add("store does not answer: loads are not shared in the fleet");
+    } else if (state.connected() && sinceFailure != null && sinceFailure.compareTo(RECENT) < 0) {
+      reasons.add("store fails commands: loads may not be shared in the fleet");
     }
     if (state.overdueLoads() > 0) {
       reasons.add("loads hang: they run past max-load-time");
@@ -46,6 +53,9 @@ record PaddockHealth(String status, Map<String, Object> details) {
     }
     details.put("connected", state.connected());
     details.put("silentShards", state.silentShards());
+    if (sinceFailure != null) {
+      details.put("sinceStoreFailure", sinceFailure.toString());
+    }
     details.put("overdueLoads", state.overdueLoads());
     details.put("longestLoad", state.longestLoad().toString());
     details.put("leasesHeld", state.leasesHeld());

@@ -134,6 +134,7 @@ final class ActuatorIT {
     context =
         start(
             server.port(),
+            "--paddock.command-timeout=1m",
             "--paddock.caches.posts.time-to-live=7m",
             "--paddock.caches.posts.max-load-time=200ms",
             "--paddock.caches.routes.key-prefix=shop:");
@@ -221,6 +222,9 @@ final class ActuatorIT {
             .untilAsserted(
                 () ->
                     assertThat(ask(there, "GET", "/health/paddock").at("status")).isEqualTo("UP"));
+        redis.stop();
+        assertThat(there.getBean(Posts.class).find(2)).isEqualTo("post 2");
+        assertThat(ask(there, "GET", "/health/paddock").at("status")).isEqualTo("DEGRADED");
         there.getBean(Paddock.class).close();
         Answer closed = ask(there, "GET", "/health");
         assertThat(closed.status()).isEqualTo(503);

@@ -19,6 +19,7 @@ final class PaddockHealthTest {
             open,
             connected,
             silentShards,
+            Duration.ofSeconds(10),
             3,
             2,
             overdueLoads,
