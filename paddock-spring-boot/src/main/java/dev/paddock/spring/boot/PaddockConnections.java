@@ -14,11 +14,15 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.StaticCredentialsProvider;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.event.DefaultEventPublisherOptions;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.Delay;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +46,9 @@ import org.springframework.util.ReflectionUtils;
  * whenever it pauses a context.
  */
 final class PaddockConnections implements DisposableBean {
+  private static final Duration RECONNECT_MIN = Duration.ofMillis(10);
+  private static final Duration RECONNECT_MAX = Duration.ofSeconds(1);
+
   private final Supplier<@Nullable RedisConnectionFactory> factories;
   private final ReentrantLock lock = new ReentrantLock();
   private @Nullable AbstractRedisClient client;
@@ -126,11 +133,7 @@ final class PaddockConnections implements DisposableBean {
             clusterConfiguration.getPassword());
         nodes.add(each);
       }
-      RedisClusterClient cluster =
-          configuration
-              .getClientResources()
-              .map(resources -> RedisClusterClient.create(resources, nodes))
-              .orElseGet(() -> RedisClusterClient.create(nodes));
+      RedisClusterClient cluster = RedisClusterClient.create(resources(configuration), nodes);
       configuration
           .getClientOptions()
           .ifPresent(
@@ -143,10 +146,35 @@ final class PaddockConnections implements DisposableBean {
     }
     uri = address(factory, configuration);
     readFrom = configuration.getReadFrom().orElse(null);
-    RedisClient single =
-        configuration.getClientResources().map(RedisClient::create).orElseGet(RedisClient::create);
+    RedisClient single = RedisClient.create(resources(configuration));
     configuration.getClientOptions().ifPresent(single::setOptions);
     return single;
+  }
+
+  /**
+   * The application's resources, but for the pauses between attempts to reconnect: Lettuce's grow
+   * to half a minute, in which a Redis that is back would protect nobody.
+   */
+  private static ClientResources resources(LettuceClientConfiguration configuration) {
+    return configuration
+        .getClientResources()
+        .map(PaddockConnections::borrowing)
+        .orElseGet(ClientResources::builder)
+        .reconnectDelay(
+            Delay.decorrelatedJitter(
+                RECONNECT_MIN, RECONNECT_MAX, RECONNECT_MIN.toMillis(), TimeUnit.MILLISECONDS))
+        .build();
+  }
+
+  /** What is set anew counts as shared, and is left running when the copy is shut down. */
+  private static ClientResources.Builder borrowing(ClientResources theirs) {
+    return theirs
+        .mutate()
+        .eventLoopGroupProvider(theirs.eventLoopGroupProvider())
+        .eventExecutorGroup(theirs.eventExecutorGroup())
+        .timer(theirs.timer())
+        .commandLatencyRecorder(theirs.commandLatencyRecorder())
+        .commandLatencyPublisherOptions(DefaultEventPublisherOptions.disabled());
   }
 
   private static RedisURI address(
@@ -241,6 +269,7 @@ final class PaddockConnections implements DisposableBean {
     if (open != null) {
       // Connections are closed by then; resources that are the application's stay open.
       open.shutdown(Duration.ZERO, Duration.ofSeconds(2));
+      var unused = open.getResources().shutdown(0, 2, TimeUnit.SECONDS);
     }
   }
 }

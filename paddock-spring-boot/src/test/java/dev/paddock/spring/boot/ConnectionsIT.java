@@ -19,6 +19,8 @@ import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SelfSignedCertificate;
 import dev.paddock.testkit.SentinelGroup;
 import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.DefaultClientResources;
+import io.lettuce.core.resource.Delay;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -88,6 +90,32 @@ final class ConnectionsIT {
               });
       assertThat(redis.console().text("CLIENT", "LIST").lines())
           .hasSameSizeAs(before.lines().toList());
+    }
+  }
+
+  @Test
+  void resources_withLongPausesBetweenReconnects_delayNoCacheAndAreLeftRunning() {
+    DefaultClientResources slow =
+        DefaultClientResources.builder()
+            .reconnectDelay(Delay.constant(Duration.ofHours(1)))
+            .build();
+    try (RedisServerProcess redis = RedisServerProcess.start()) {
+      Contexts.runner(redis.port())
+          .withBean(ClientResources.class, () -> slow)
+          .run(
+              context -> {
+                works(context);
+                Cache cache = requireNonNull(context.getBean(CacheManager.class).getCache("posts"));
+                redis.restart();
+                await()
+                    .atMost(Duration.ofSeconds(30))
+                    .ignoreException(StoreException.class)
+                    .untilAsserted(() -> cache.put("k", "back"));
+                assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
+              });
+      assertThat(slow.eventExecutorGroup().isShuttingDown()).isFalse();
+    } finally {
+      var unused = slow.shutdown();
     }
   }
 
