@@ -18,19 +18,29 @@ import java.time.ZoneId;
 import java.time.temporal.TemporalAccessor;
 import java.time.temporal.TemporalAmount;
 import java.util.Currency;
+import java.util.Date;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.data.domain.PageRequest;
+import org.springframework.data.domain.Pageable;
+import org.springframework.data.domain.Sort;
 import org.springframework.util.ReflectionUtils;
 
 /**
  * Turns the keys of Spring's cache into bytes. What core's standard format takes stays as it is
- * there; several parameters are {@code (eu,42)}, and so are lists and arrays; a record is {@code
- * Route(a,b)}. Different keys give different text: commas, parentheses and backslashes inside parts
- * are escaped by a backslash, and so is a parenthesis or a backslash at the head of a text.
+ * there; several parameters are {@code (eu,42)}; a list or an array is {@code \list(1,2)}, and
+ * sets, maps and requests of pages are alike; a record is {@code \Route(a,b)}. Different keys give
+ * different text: commas, parentheses and backslashes inside parts are escaped by a backslash, and
+ * so is a parenthesis or a backslash at the head of a text.
  */
 final class SpringKeys implements KeyFormat<Object> {
   static final SpringKeys INSTANCE = new SpringKeys();
@@ -68,6 +78,11 @@ final class SpringKeys implements KeyFormat<Object> {
   private static boolean isCompound(Object key) {
     return key instanceof SimpleKey
         || key instanceof List<?>
+        || key instanceof Set<?>
+        || key instanceof Map<?, ?>
+        // Other kinds of Pageable may hold more, such as a cursor.
+        || key.getClass() == PageRequest.class
+        || (key instanceof Pageable page && page.isUnpaged())
         || key instanceof Record
         || (key.getClass().isArray() && !(key instanceof byte[]));
   }
@@ -77,36 +92,56 @@ final class SpringKeys implements KeyFormat<Object> {
       return join("", parametersOf(simple));
     }
     if (key instanceof List<?> list) {
-      return join("", list.toArray());
+      return join("\\list", list.toArray());
+    }
+    if (key instanceof Set<?> set) {
+      return sorted("\\set", set.stream().map(SpringKeys::part));
+    }
+    if (key instanceof Map<?, ?> map) {
+      return sorted(
+          "\\map", map.entrySet().stream().map(e -> part(e.getKey()) + "," + part(e.getValue())));
     }
     if (key instanceof Record) {
       return "\\" + join(key.getClass().getSimpleName(), componentsOf(key));
+    }
+    if (key instanceof Pageable page) {
+      return page.isPaged()
+          ? join("\\page", new Object[] {page.getOffset(), page.getPageSize(), page.getSort()})
+          : join("\\page", new Object[] {page.getSort()});
     }
     Object[] parts = new Object[Array.getLength(key)];
     for (int i = 0; i < parts.length; i++) {
       parts[i] = Array.get(key, i);
     }
-    return join("", parts);
+    return join("\\list", parts);
   }
 
   private static String join(String name, @Nullable Object[] parts) {
-    StringBuilder text = new StringBuilder(name).append('(');
-    String separator = "";
-    for (Object part : parts) {
-      text.append(separator);
-      separator = ",";
-      if (part == null) {
-        text.append("\\0");
-      } else if (isCompound(part)) {
-        text.append(compound(part));
-      } else {
-        escape(single(part), text);
-      }
+    StringJoiner text = new StringJoiner(",", name + "(", ")");
+    for (Object each : parts) {
+      text.add(part(each));
     }
-    return text.append(')').toString();
+    return text.toString();
   }
 
-  private static void escape(String part, StringBuilder text) {
+  /** Equal sets and maps have different orders, from process to process too. */
+  private static String sorted(String name, Stream<String> parts) {
+    return parts.sorted().collect(Collectors.joining(",", name + "(", ")"));
+  }
+
+  private static String part(@Nullable Object part) {
+    if (part == null) {
+      return "\\0";
+    }
+    return isCompound(part) ? compound(part) : escaped(single(part));
+  }
+
+  private static String escaped(String part) {
+    if (part.isEmpty()) {
+      // A list with an empty text in it is not an empty list.
+      return "\\e";
+    }
+    StringBuilder text = new StringBuilder();
     for (int i = 0; i < part.length(); i++) {
       char c = part.charAt(i);
       if (c == ',' || c == '(' || c == ')' || c == '\\') {
@@ -114,6 +149,7 @@ final class SpringKeys implements KeyFormat<Object> {
       }
       text.append(c);
     }
+    return text.toString();
   }
 
   private static String single(Object key) {
@@ -124,8 +160,13 @@ final class SpringKeys implements KeyFormat<Object> {
         || key instanceof Double
         || key instanceof Float
         || key instanceof Currency
+        || key instanceof Sort
         || key instanceof URI) {
       return key.toString();
+    }
+    // Its subclasses for SQL mean other things, and some have no instant.
+    if (key.getClass() == Date.class) {
+      return ((Date) key).toInstant().toString();
     }
     if (key instanceof Locale locale) {
       return locale.toLanguageTag();
