@@ -12,15 +12,12 @@ import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spi.StoreFactory;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -35,6 +32,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.BeanFactoryCacheOperationSourceAdvisor;
 import org.springframework.cache.interceptor.CacheErrorHandler;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheOperationSource;
@@ -84,8 +82,6 @@ import org.springframework.util.function.SingletonSupplier;
 @EnableConfigurationProperties(PaddockProperties.class)
 @ImportRuntimeHints(PaddockRuntimeHints.class)
 public final class PaddockAutoConfiguration {
-  private static final Log log = LogFactory.getLog(PaddockAutoConfiguration.class);
-
   /** Made by Spring. */
   public PaddockAutoConfiguration() {}
 
@@ -202,8 +198,12 @@ public final class PaddockAutoConfiguration {
     }
 
     @Bean
-    StartCheck paddockStartCheck(CacheMethods methods, PaddockCacheManager manager) {
-      return new StartCheck(methods, manager);
+    StartCheck paddockStartCheck(
+        CacheMethods methods,
+        PaddockCacheManager manager,
+        PaddockProperties properties,
+        Environment environment) {
+      return new StartCheck(methods, manager, properties.getCaches().keySet(), environment);
     }
 
     /** Switches caching on where the application does not. */
@@ -278,7 +278,10 @@ public final class PaddockAutoConfiguration {
     }
   }
 
-  /** Puts {@link ProtectingCacheOperationSource} in front of Spring's. */
+  /**
+   * Puts {@link ProtectingCacheOperationSource} and {@link SubscriberContexts} in front of Spring's
+   * own.
+   */
   static final class CacheOperationSourceProcessor implements BeanPostProcessor, PriorityOrdered {
     private final Supplier<CacheMethods> methods;
     private final boolean protectAll;
@@ -290,6 +293,10 @@ public final class PaddockAutoConfiguration {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
+      if (bean instanceof BeanFactoryCacheOperationSourceAdvisor advisor
+          && advisor.getAdvice() instanceof MethodInterceptor caching) {
+        advisor.setAdvice(new SubscriberContexts(caching));
+      }
       return bean instanceof CacheOperationSource source
           ? new ProtectingCacheOperationSource(source, methods.get(), protectAll)
           : bean;
@@ -298,33 +305,6 @@ public final class PaddockAutoConfiguration {
     @Override
     public int getOrder() {
       return Ordered.HIGHEST_PRECEDENCE;
-    }
-  }
-
-  /** Once all beans are there: refuses what can't work, and says what is not protected. */
-  static final class StartCheck implements SmartInitializingSingleton {
-    private final CacheMethods methods;
-    private final PaddockCacheManager manager;
-
-    StartCheck(CacheMethods methods, PaddockCacheManager manager) {
-      this.methods = methods;
-      this.manager = manager;
-    }
-
-    @Override
-    public void afterSingletonsInstantiated() {
-      methods.caches().forEach(manager::getCache);
-      methods.check();
-      Map<String, String> unprotected = methods.unprotected();
-      if (!unprotected.isEmpty()) {
-        StringBuilder hint =
-            new StringBuilder(
-                "Spring looks into the cache, calls the method and stores by itself, so many callers"
-                    + " may load at once, for:");
-        unprotected.forEach(
-            (method, why) -> hint.append("\n  ").append(method).append(" because of ").append(why));
-        log.warn(hint);
-      }
     }
   }
 
@@ -365,7 +345,19 @@ public final class PaddockAutoConfiguration {
                 "add paddock-jackson (Jackson 3) or paddock-jackson2 (Jackson 2), or define a bean"
                     + " of type ValueCodecs"));
       }
-      return use2 ? new Jackson2Codecs() : new Jackson3Codecs();
+      try {
+        ValueCodecs codecs = use2 ? new Jackson2Codecs() : new Jackson3Codecs();
+        var unused = codecs.codecOf(String.class);
+        return codecs;
+      } catch (LinkageError e) {
+        throw new InvalidPropertyException(
+            "paddock.json",
+            wanted,
+            new IllegalStateException(
+                "the parts of Jackson on the class path do not fit together; Jackson 3 needs a newer"
+                    + " jackson-annotations than Spring Boot 3.5 brings",
+                e));
+      }
     }
   }
 }

@@ -16,10 +16,10 @@ import org.springframework.util.unit.DataSize;
 /**
  * The properties {@code paddock.*}. Ranges and defaults are those of {@link
  * dev.paddock.CacheBuilder}, {@link dev.paddock.Paddock.Builder} and {@link
- * dev.paddock.LeaseOptions}; a value out of range stops the start. Not thread-safe: bound once,
- * when the application starts.
+ * dev.paddock.LeaseOptions}; a value out of range, or a name that is none of these, stops the
+ * start. Not thread-safe: bound once, when the application starts.
  */
-@ConfigurationProperties("paddock")
+@ConfigurationProperties(prefix = "paddock", ignoreUnknownFields = false)
 public final class PaddockProperties {
   /** Whether Paddock is used: true or false, true by default. */
   private boolean enabled = true;

@@ -152,9 +152,27 @@ final class SpringCache implements Cache {
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
     if (transactionAware && !reads.mayBeStored(getName())) {
       ValueWrapper found = get(key);
-      return found != null ? CompletableFuture.completedFuture((T) found.get()) : valueLoader.get();
+      return found != null
+          ? CompletableFuture.completedFuture((T) found.get())
+          : SubscriberContexts.subscribed().thenCompose(any -> valueLoader.get());
     }
     CompletableFuture<T> result = new CompletableFuture<>();
+    var unused =
+        SubscriberContexts.subscribed()
+            .thenRun(
+                () -> {
+                  try {
+                    load(key, valueLoader, result);
+                  } catch (RuntimeException e) {
+                    result.completeExceptionally(e);
+                  }
+                });
+    return result;
+  }
+
+  @SuppressWarnings("unchecked") // the caller knows what its loader returns
+  private <T> void load(
+      Object key, Supplier<CompletableFuture<T>> valueLoader, CompletableFuture<T> result) {
     CompletableFuture<Object> loaded =
         cache.getAsync(key, Loader.async(k -> (CompletableFuture<Object>) valueLoader.get()));
     // Completed by hand, because a dependent stage would wrap the failure.
@@ -176,7 +194,6 @@ final class SpringCache implements Cache {
                 loaded.cancel(false);
               }
             });
-    return result;
   }
 
   private static Throwable unwrapped(Throwable failure) {

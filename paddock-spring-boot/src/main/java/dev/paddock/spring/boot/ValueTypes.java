@@ -12,6 +12,7 @@ import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -23,6 +24,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.commons.logging.Log;
@@ -62,6 +64,14 @@ final class ValueTypes implements Codec<Object> {
           ZonedDateTime.class,
           Duration.class);
 
+  /**
+   * Stands before a value in an optional, which Spring leaves around it in a future or publisher.
+   */
+  private static final byte OPTIONAL = '?';
+
+  private static final String ADVICE =
+      "Return a record with what is needed, name subtypes by @JsonTypeInfo and @JsonSubTypes, or"
+          + " define a bean of type ValueCodecs";
   private static final int NAME_MAX = 2_000;
   private static final Log log = LogFactory.getLog(PaddockCacheManager.class);
 
@@ -70,6 +80,7 @@ final class ValueTypes implements Codec<Object> {
   private final Map<String, Known> basic = new ConcurrentHashMap<>();
   private final Map<Class<?>, Known> byClass = new ConcurrentHashMap<>();
   private final Map<String, String> open = new ConcurrentHashMap<>();
+  private final RoundTrips roundTrips = new RoundTrips();
   private volatile ValueCodecs codecs = UnknownCodecs.INSTANCE;
   private volatile int version;
 
@@ -141,7 +152,8 @@ final class ValueTypes implements Codec<Object> {
         known.codec();
       } catch (RuntimeException e) {
         throw new IllegalStateException(
-            "cache \"" + cache + "\" can't hold " + known + ": " + e.getMessage(), e);
+            "cache \"" + cache + "\" can't hold " + known + ": " + e.getMessage() + ". " + ADVICE,
+            e);
       }
     }
   }
@@ -153,8 +165,20 @@ final class ValueTypes implements Codec<Object> {
 
   @Override
   public byte[] encode(Object value) {
+    if (value instanceof Optional<?> optional) {
+      byte[] inner = optional.isPresent() ? encodePlain(optional.get()) : new byte[0];
+      return ByteBuffer.allocate(1 + inner.length).put(OPTIONAL).put(inner).array();
+    }
+    return encodePlain(value);
+  }
+
+  private byte[] encodePlain(Object value) {
     Known known = byClass.computeIfAbsent(value.getClass(), this::find);
     byte[] payload = known.codec().encode(value);
+    String loss = roundTrips.newLoss(known.codec(), value, payload);
+    if (loss != null) {
+      log.warn("cache \"" + cache + "\": a value of " + known + " " + loss + ". " + ADVICE);
+    }
     byte[] name = known.name;
     byte[] all = Arrays.copyOf(name, name.length + 1 + payload.length);
     all[name.length] = '\n';
@@ -164,6 +188,15 @@ final class ValueTypes implements Codec<Object> {
 
   @Override
   public Object decode(byte[] payload) {
+    if (payload.length == 0 || payload[0] != OPTIONAL) {
+      return decodePlain(payload);
+    }
+    return payload.length == 1
+        ? Optional.empty()
+        : Optional.of(decodePlain(Arrays.copyOfRange(payload, 1, payload.length)));
+  }
+
+  private Object decodePlain(byte[] payload) {
     int end = 0;
     while (end < payload.length && end < NAME_MAX && payload[end] != '\n') {
       end++;
@@ -217,7 +250,7 @@ final class ValueTypes implements Codec<Object> {
             + ". Name its type by the property paddock.caches."
             + cache
             + ".types";
-    // The caller of a load gets its value all the same, and would never know.
+    // Nobody sees the exception of a refresh in the background.
     log.warn(message);
     return new CodecException(message, null);
   }

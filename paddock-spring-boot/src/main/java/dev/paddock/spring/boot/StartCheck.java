@@ -1,0 +1,85 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import java.util.Map;
+import java.util.Set;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Once all beans are there: refuses what can't work, and says what is not protected or has no
+ * effect.
+ */
+final class StartCheck implements SmartInitializingSingleton {
+  private static final Log log = LogFactory.getLog(PaddockAutoConfiguration.class);
+
+  private final CacheMethods methods;
+  private final PaddockCacheManager manager;
+  private final Set<String> configured;
+  private final Environment environment;
+
+  StartCheck(
+      CacheMethods methods,
+      PaddockCacheManager manager,
+      Set<String> configured,
+      Environment environment) {
+    this.methods = methods;
+    this.manager = manager;
+    this.configured = configured;
+    this.environment = environment;
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    methods.caches().forEach(manager::getCache);
+    methods.check();
+    warnOfIdleProperties();
+    warnOfUnprotectedMethods();
+  }
+
+  private void warnOfIdleProperties() {
+    if (Binder.get(environment)
+        .bind("spring.cache.redis", Bindable.mapOf(String.class, String.class))
+        .isBound()) {
+      log.warn("spring.cache.redis.* has no effect on Paddock's caches: set paddock.defaults.*");
+    }
+    for (String cache : methods.caches()) {
+      for (String named : configured) {
+        if (!configured.contains(cache) && letters(cache).equalsIgnoreCase(letters(named))) {
+          log.warn(
+              "paddock.caches."
+                  + named
+                  + ".* has no effect on the cache \""
+                  + cache
+                  + "\": write paddock.caches["
+                  + cache
+                  + "].*");
+        }
+      }
+    }
+  }
+
+  private static String letters(String name) {
+    return name.replaceAll("[^\\p{L}\\p{N}]", "");
+  }
+
+  private void warnOfUnprotectedMethods() {
+    Map<String, String> unprotected = methods.unprotected();
+    if (!unprotected.isEmpty()) {
+      StringBuilder hint =
+          new StringBuilder(
+              "Spring looks into the cache, calls the method and stores by itself, so many callers"
+                  + " may load at once, for:");
+      unprotected.forEach(
+          (method, why) -> hint.append("\n  ").append(method).append(" because of ").append(why));
+      log.warn(hint);
+    }
+  }
+}
