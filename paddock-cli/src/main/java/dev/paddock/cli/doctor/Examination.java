@@ -336,7 +336,11 @@ final class Examination {
         state.get("cluster_slots_ok"),
         state.get("cluster_size"));
     for (RedisClusterNode node : nodes) {
-      String address = LettuceServers.address(node.getUri());
+      // A node that has met no other knows no host of its own, and others may have lost one's.
+      RedisURI uri = node.getUri();
+      boolean myself = node.is(RedisClusterNode.NodeFlag.MYSELF);
+      String address =
+          uri != null ? LettuceServers.address(uri) : myself ? entry.address() : node.getNodeId();
       boolean failed =
           node.is(RedisClusterNode.NodeFlag.FAIL)
               || node.is(RedisClusterNode.NodeFlag.EVENTUAL_FAIL);
@@ -348,10 +352,14 @@ final class Examination {
             node.getSlots().isEmpty()
                 ? "start it, or remove it (CLUSTER FORGET)"
                 : "start it: nobody else has the keys of its slots");
-      } else if (!address.equals(entry.address()) && !node.is(RedisClusterNode.NodeFlag.MYSELF)) {
-        Open unused =
-            visit(
-                server(like, node.getUri().getHost(), node.getUri().getPort()), address, Part.NODE);
+      } else if (uri == null && !myself) {
+        judge.fault(
+            "cluster",
+            address,
+            "the cluster knows no address of it",
+            "introduce it again (CLUSTER MEET), or remove it (CLUSTER FORGET)");
+      } else if (uri != null && !myself && !address.equals(entry.address())) {
+        Open unused = visit(server(like, uri.getHost(), uri.getPort()), address, Part.NODE);
       }
       if (node.getRole() == RedisNodeDescription.Role.UPSTREAM
           && !node.getSlots().isEmpty()
@@ -499,7 +507,7 @@ final class Examination {
         }
       }
     } catch (RedisCommandExecutionException e) {
-      // No right to PING, which applications do not need.
+      judge.unasked("latency", one.address(), "PING");
       pings.clear();
     } catch (RedisException e) {
       judge.fault(

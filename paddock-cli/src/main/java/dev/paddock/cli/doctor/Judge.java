@@ -370,7 +370,7 @@ final class Judge {
     Long cached = node.scripts();
     long all = node.number("number_of_cached_scripts", -1);
     if (cached == null) {
-      // It is asked by a right that applications do not need.
+      unasked("scripts", node.address(), "SCRIPT EXISTS");
       return;
     }
     String text =
@@ -533,6 +533,7 @@ final class Judge {
     for (NodeFacts node : nodes) {
       ClockReading clock = node.clock();
       if (clock == null) {
+        unasked("clock", node.address(), "TIME");
         continue;
       }
       String ahead = offset(clock.aheadMicros(), clock.uncertainMicros()) + " this host's";
@@ -653,5 +654,14 @@ final class Judge {
             "it would have two votes: name each server once, and independent ones");
       }
     }
+  }
+
+  /** A check that was left out must not pass for one that went well. */
+  void unasked(String check, String address, String command) {
+    warn(
+        check,
+        address,
+        "the user may not ask for it (" + command + ")",
+        "allow " + command + " to have it checked");
   }
 }

@@ -80,6 +80,7 @@ final class DoctorIT {
       Ran blind = doctor("--redis", "redis://app:geheim@127.0.0.1:" + server.port());
       assertThat(blind.out())
           .contains("persistence  the user may not ask", "role         the user may not ask")
+          .contains("latency      the user may not ask", "scripts      the user may not ask")
           .doesNotContain("append-only", "OK       role");
     }
   }
@@ -386,6 +387,27 @@ final class DoctorIT {
                       .contains("the cluster takes it for failed"));
       Ran stopped = Ran.run(new LeaseCommand(), "show", "x", "--redis", cluster.uri());
       assertThat(stopped.all()).doesNotContain("Exception");
+    }
+  }
+
+  @Test
+  void cluster_ofOneNodeThatKnowsNoHostOfItsOwn_isReachedByAllCommands() throws Exception {
+    String bus;
+    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      bus = Integer.toString(probe.getLocalPort());
+    }
+    try (RedisServerProcess node =
+        RedisServerProcess.start(
+            RedisServerProcess.bundled(), "--cluster-enabled", "yes", "--cluster-port", bus)) {
+      node.console().command("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+      await()
+          .atMost(LIMIT)
+          .until(() -> node.console().text("CLUSTER", "INFO").contains("state:ok"));
+      assertThat(doctorOf(node).all()).contains("16384 slots", "this master has no replica");
+      String at = "--redis=" + node.uri();
+      assertThat(Ran.run(new LeaseCommand(), "list", at).all()).contains("no leases");
+      assertThat(Ran.run(new CacheCommand(), "show", "posts", "1", at).all())
+          .contains("nothing is stored");
     }
   }
 }
