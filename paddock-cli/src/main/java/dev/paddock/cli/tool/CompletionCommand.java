@@ -46,6 +46,10 @@ public final class CompletionCommand implements Callable<Integer> {
           options(
               List.of("--help", "--quick", "--json", "--check"),
               List.of("--only", "--redis", "--plot")),
+          "example",
+          options(
+              List.of("--help", "--compare"),
+              List.of("--port", "--instances", "--votes", "--rate", "--seconds", "--pictures")),
           "simulate",
           options(
               List.of("--help", "--version", "--mutations", "--json"),
