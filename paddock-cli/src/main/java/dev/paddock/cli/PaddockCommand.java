@@ -16,15 +16,12 @@ import dev.paddock.cli.soak.SoakWorkerCommand;
 import dev.paddock.cli.tool.CompletionCommand;
 import dev.paddock.cli.tool.ExitCodes;
 import java.io.PrintWriter;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command line: {@code paddock} and its commands. */
 @Command(
@@ -82,6 +79,9 @@ public final class PaddockCommand implements Runnable {
     return new CommandLine(new PaddockCommand())
         .setUsageHelpAutoWidth(false)
         .setUsageHelpWidth(100)
+        // Keys and names may begin with an @.
+        .setExpandAtFiles(false)
+        .setExecutionExceptionHandler(PaddockCommand::crash)
         .setParameterExceptionHandler(PaddockCommand::refuse);
   }
 
@@ -92,31 +92,25 @@ public final class PaddockCommand implements Runnable {
         "say what to do: demo, lab, advise, soak, doctor, lease, cache, completion or help");
   }
 
-  /**
-   * A word where a command is expected is a command that there is not, and no argument too many.
-   */
-  private static Optional<String> unknownCommand(ParameterException e) {
-    CommandLine command = e.getCommandLine();
-    List<String> known =
-        command.getSubcommands().entrySet().stream()
-            .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
-            .map(Map.Entry::getKey)
-            .toList();
-    return !known.isEmpty()
-            && e instanceof UnmatchedArgumentException unmatched
-            && !unmatched.isUnknownOption()
-        ? Optional.of(
-            "there is no command \""
-                + unmatched.getUnmatched().get(0)
-                + "\": there are "
-                + String.join(", ", known))
-        : Optional.empty();
+  /** For the tools of operators 1 is an answer: "warnings", "free", "not there". */
+  private static int crash(Exception e, CommandLine command, ParseResult parsed) throws Exception {
+    if (command.getCommandSpec().exitCodeOnInvalidInput() != ExitCodes.USAGE) {
+      throw e;
+    }
+    PrintWriter err = command.getErr();
+    // Without its message, which may hold a password.
+    err.println("The tool itself has failed; please report this: " + e.getClass().getName());
+    for (StackTraceElement frame : e.getStackTrace()) {
+      err.println("  at " + frame);
+    }
+    err.flush();
+    return ExitCodes.CRASHED;
   }
 
   private static int refuse(ParameterException e, String[] args) {
     CommandLine command = e.getCommandLine();
     PrintWriter err = command.getErr();
-    err.println(unknownCommand(e).orElse(String.valueOf(e.getMessage())));
+    err.println(Mistakes.text(e, args));
     err.println("See ./" + command.getCommandSpec().qualifiedName() + " --help");
     return command.getCommandSpec().exitCodeOnInvalidInput();
   }

@@ -69,6 +69,10 @@ final class LauncherTest {
   }
 
   private String run(Map<String, String> environment, String... args) throws Exception {
+    return run(0, environment, args);
+  }
+
+  private String run(int code, Map<String, String> environment, String... args) throws Exception {
     List<String> command = new ArrayList<>(List.of("bash", home.resolve("paddock").toString()));
     command.addAll(List.of(args));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
@@ -78,7 +82,7 @@ final class LauncherTest {
     Process process = builder.start();
     String said = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(process.exitValue()).as(said).isZero();
+    assertThat(process.exitValue()).as(said).isEqualTo(code);
     return said;
   }
 
@@ -117,5 +121,17 @@ final class LauncherTest {
     assertThat(run("C", "help", "benchmark")).contains("--plot");
     assertThat(run("C", "simulate", "--help")).contains("--mutations");
     assertThat(run("C", "test", "--help")).contains("Usage: ./paddock COMMAND");
+  }
+
+  @Test
+  void password_inPlaceOfTheCommand_isNotRepeated() throws Exception {
+    assertThat(run(2, Map.of(), "--redis=redis://:hunter2@h", "doctor"))
+        .contains("the command comes first")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void tool_thatCantStart_endsWithACodeThatIsNoAnswer() throws Exception {
+    assertThat(run(70, Map.of("JAVA_HOME", home.toString()), "doctor")).contains("no bin/java");
   }
 }

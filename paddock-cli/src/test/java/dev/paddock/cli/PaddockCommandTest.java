@@ -6,14 +6,20 @@ package dev.paddock.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 
 final class PaddockCommandTest {
   private final StringWriter out = new StringWriter();
@@ -174,5 +180,66 @@ final class PaddockCommandTest {
   void help_paddock_hidesTheWorker() {
     assertThat(execute("--help")).isZero();
     assertThat(out.toString()).contains("demo").doesNotContain("worker");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "doctor redis://:hunter2@localhost",
+        "doctor -a hunter2",
+        "doctor -ahunter2",
+        "doctor --password hunter2",
+        "doctor --password=hunter2",
+        "doctor --ask-password hunter2",
+        "doctor --ask-password=hunter2",
+        "doctor --timeout redis://:hunter2@h",
+        "doctor --user --redis=redis://:hunter2@h",
+        "doctor --redis=redis://h --for redis://:hunter2,x@h",
+        "--redis=redis://:hunter2@h doctor",
+        "lease redis://:hunter2@h",
+        "demo redis://:hunter2@h"
+      })
+  void password_inTheWrongPlace_isNotRepeated(String args) {
+    assertThat(execute(args.split(" ", -1))).isIn(2, 64);
+    assertThat(err.toString()).contains("--help").doesNotContain("hunter2");
+  }
+
+  @Test
+  void key_thatBeginsWithAnAt_isNoFileOfArguments(@TempDir Path folder) throws IOException {
+    for (String key : List.of("@" + Files.writeString(folder.resolve("bob"), "alice"), "@@bob")) {
+      assertThat(
+              PaddockCommand.commandLine()
+                  .parseArgs("cache", "invalidate", "users", key)
+                  .subcommand()
+                  .subcommand()
+                  .matchedPositionalValue(1, ""))
+          .isEqualTo(key);
+    }
+  }
+
+  @Test
+  void tool_thatCrashes_endsWithACodeThatIsNoAnswer() {
+    Runnable broken =
+        () -> {
+          throw new IllegalStateException("hunter2");
+        };
+    CommandLine command =
+        PaddockCommand.commandLine()
+            .addSubcommand(
+                "broken", CommandSpec.wrapWithoutInspection(broken).exitCodeOnInvalidInput(64))
+            .setErr(new PrintWriter(err));
+    assertThat(command.execute("broken")).isEqualTo(70);
+    assertThat(err.toString()).contains("IllegalStateException").doesNotContain("hunter2");
+  }
+
+  @Test
+  void completion_knowsEachCommandOfTheScript() throws IOException {
+    assertThat(execute("completion", "bash")).isZero();
+    String script = Files.readString(Path.of("..", "paddock"));
+    String usage = script.substring(script.indexOf("Usage: ./paddock"), script.lastIndexOf("EOF"));
+    assertThat(Pattern.compile("(?m)^  ([a-z]+)").matcher(usage).results())
+        .isNotEmpty()
+        .allSatisfy(
+            name -> assertThat(out.toString()).contains("_picocli_paddock_" + name.group(1)));
   }
 }

@@ -21,5 +21,8 @@ public final class ExitCodes {
   /** An argument is wrong: EX_USAGE of sysexits.h. */
   public static final int USAGE = 64;
 
+  /** The tool itself has failed, and says nothing about Redis: EX_SOFTWARE of sysexits.h. */
+  public static final int CRASHED = 70;
+
   private ExitCodes() {}
 }
