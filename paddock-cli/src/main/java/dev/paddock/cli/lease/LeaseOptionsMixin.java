@@ -48,6 +48,7 @@ final class LeaseOptionsMixin {
     Screen screen = Screen.of(spec.commandLine());
     Address address = where.address();
     try (Leases leases = open(address)) {
+      leases.warnOfReplica(screen);
       return work.with(leases, screen);
     } catch (PaddockException e) {
       screen.complain(AddressOptions.advised(e.getMessage()));

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.lease;
 
+import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.ExitCodes;
@@ -61,9 +62,15 @@ final class LeaseShowCommand implements Callable<Integer> {
     return options.run(
         (leases, screen) -> {
           LeaseView view = leases.view(lease);
+          boolean whole = true;
           if (oldPrimary != null) {
             try (Leases old = options.openOld(oldPrimary)) {
               view = Leases.beside(view, old.view(lease));
+            } catch (PaddockException e) {
+              whole = false;
+              screen.complain(
+                  "--old-primary can't be asked, so a second holder is not ruled out: "
+                      + e.getMessage());
             }
           }
           if (json) {
@@ -71,7 +78,7 @@ final class LeaseShowCommand implements Callable<Integer> {
           } else {
             view.print(screen);
           }
-          return view.exitCode();
+          return whole ? view.exitCode() : ExitCodes.UNREACHABLE;
         });
   }
 }

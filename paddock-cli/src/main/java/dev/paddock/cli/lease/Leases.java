@@ -80,6 +80,10 @@ final class Leases implements AutoCloseable {
         address, timeout, lock, requireNonNull(opened.get()), new Masters(address, timeout));
   }
 
+  void warnOfReplica(Screen screen) {
+    masters.warnOfReplica(screen);
+  }
+
   /** Looks at a lease. */
   LeaseView view(String name) {
     LeaseInspection inspection;

@@ -6,6 +6,7 @@ package dev.paddock.cli.tool;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.lettuce.LettuceServers;
+import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.cluster.models.partitions.ClusterPartitionParser;
@@ -50,6 +51,7 @@ public final class Masters implements AutoCloseable {
     if (known != null && known.isOpen()) {
       return known;
     }
+    forget(uri);
     StatefulRedisConnection<byte[], byte[]> made = servers.connect(uri);
     connections.put(name, made);
     return made;
@@ -125,7 +127,32 @@ public final class Masters implements AutoCloseable {
     return all;
   }
 
+  /**
+   * Says so if the one server that was named is a replica.
+   *
+   * @param screen takes the warning
+   */
+  public void warnOfReplica(Screen screen) {
+    if (!address.isRedlock() && isReplica()) {
+      screen.complain(address + " is a replica: what it says may be out of date; name the primary");
+    }
+  }
+
+  private boolean isReplica() {
+    try {
+      StatefulRedisConnection<byte[], byte[]> entry = entry();
+      return entry.sync().info("replication").contains("role:slave") && !isCluster(entry);
+    } catch (StoreException | RedisException e) {
+      // The command itself may do without INFO, and else says what is wrong.
+      return false;
+    }
+  }
+
   private RedisURI like(RedisClusterNode node) {
+    if (node.getUri() == null) {
+      throw new StoreException(
+          "the cluster knows no address of its master " + node.getNodeId(), null, false);
+    }
     RedisURI first = address.named().get(0);
     return RedisURI.builder()
         .withHost(node.getUri().getHost())

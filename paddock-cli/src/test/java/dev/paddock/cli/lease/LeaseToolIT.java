@@ -225,4 +225,20 @@ final class LeaseToolIT {
     assertThat(ran.exitCode()).isEqualTo(ExitCodes.UNREACHABLE);
     assertThat(lease("list", "--redis", uri).exitCode()).isEqualTo(ExitCodes.UNREACHABLE);
   }
+
+  @Test
+  void show_atAReplicaOrBesideADeadPrimary_saysSoAndWhatIsKnown() {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        LeaseLock lock = LeaseLock.connect(server.uri())) {
+      String at = "--redis=" + server.uri();
+      String token = Long.toString(held(lock, "flush").fencingToken());
+      Ran ran = lease("show", "flush", at, "--old-primary=redis://127.0.0.1:1");
+      assertThat(ran.out()).contains("flush: held by", token);
+      assertThat(ran.err()).contains("a second holder is not ruled out").doesNotContain("replica");
+      assertThat(ran.exitCode()).isEqualTo(ExitCodes.UNREACHABLE);
+
+      server.console().command("REPLICAOF", "127.0.0.1", 1);
+      assertThat(lease("show", "flush", at).err()).contains("is a replica", "name the primary");
+    }
+  }
 }
