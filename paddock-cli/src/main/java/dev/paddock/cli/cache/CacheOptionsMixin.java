@@ -45,6 +45,7 @@ final class CacheOptionsMixin {
     Screen screen = Screen.of(spec.commandLine());
     Address address = where.address();
     try (Values values = open(address)) {
+      values.warnOfReplica(screen);
       return work.with(values, screen);
     } catch (PaddockException e) {
       screen.complain(AddressOptions.advised(e.getMessage()));

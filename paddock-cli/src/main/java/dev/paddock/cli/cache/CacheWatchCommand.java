@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.cache;
 
+import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.ExitCodes;
@@ -13,6 +14,7 @@ import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
+import io.lettuce.core.RedisException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -46,8 +48,8 @@ import picocli.CommandLine.Parameters;
       "  ./paddock cache watch posts 42 --redis redis://localhost:6379",
       "  ./paddock cache watch posts --for 10m --json",
       "",
-      "Exit code: 0 when --for is over, 130 after Ctrl-C, 3 if Redis can't be asked, 64 if an argument",
-      "is wrong."
+      "Exit code: 0 when --for is over, 130 after Ctrl-C, 3 if Redis can't be asked at the start, 64",
+      "if an argument is wrong."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -122,6 +124,7 @@ final class CacheWatchCommand implements Callable<Integer> {
       } else {
         print(screen, "now", options.prefix() + cache, "waiting for messages");
       }
+      boolean gone = false;
       while (length == null || end - System.nanoTime() > 0) {
         long nanos = every.toNanos();
         if (length != null) {
@@ -131,10 +134,28 @@ final class CacheWatchCommand implements Callable<Integer> {
         if (message != null && !message.what().equals("hint")) {
           print(screen, message.what(), message.key(), message.text());
         }
-        if (watched != null && last != null) {
-          ValueView next = values.view(space, watched);
-          compare(screen, last, next);
+        if (watched == null && message != null) {
+          continue;
+        }
+        try {
+          ValueView next = watched == null ? null : values.view(space, watched);
+          if (next == null) {
+            // Silence may as well be that of a server that is gone.
+            values.probe(space);
+          }
+          if (gone) {
+            print(screen, "back", options.prefix() + cache, "Redis answers again");
+          }
+          gone = false;
+          if (last != null && next != null) {
+            compare(screen, last, next);
+          }
           last = next;
+        } catch (PaddockException | RedisException e) {
+          if (!gone) {
+            print(screen, "outage", options.prefix() + cache, String.valueOf(e.getMessage()));
+          }
+          gone = true;
         }
       }
       return ExitCodes.OK;

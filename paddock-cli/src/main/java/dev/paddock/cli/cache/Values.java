@@ -12,6 +12,7 @@ import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
 import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.Masters;
+import dev.paddock.cli.tool.Screen;
 import dev.paddock.redis.StoredForm;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.FillStore;
@@ -85,6 +86,15 @@ final class Values implements AutoCloseable {
   /** All that is stored of a cache. */
   KeySpace keys(String prefix, String cache) {
     return new KeySpace(masters, store, timeout, prefix, cache);
+  }
+
+  void warnOfReplica(Screen screen) {
+    masters.warnOfReplica(screen);
+  }
+
+  /** Throws unless Redis answers; by a read, which takes no more rights than the cache has. */
+  void probe(byte[] space) throws InterruptedException {
+    ReadReply unused = await("GET", store.read(BarrierRequest.keyOf(space, null)));
   }
 
   /** Looks at a value. */
