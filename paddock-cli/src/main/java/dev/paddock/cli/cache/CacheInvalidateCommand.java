@@ -12,6 +12,7 @@ import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Screen;
 import dev.paddock.cli.tool.Spans;
+import dev.paddock.redis.StoredForm.FillLease;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +43,9 @@ import picocli.CommandLine.Parameters;
       "  ./paddock cache invalidate posts --all --yes         # the same",
       "  ./paddock cache invalidate posts --all --delete      # any cache",
       "",
-      "Exit code: 0 if it was done, 1 if the answer was no, if nothing is stored of such a cache"
-          + " (with",
-      "--tag and --all) or not all keys were looked at (--delete), 3 if Redis can't be asked or did"
-          + " not",
-      "answer (then it may have been done or not), 64 if an argument is wrong."
+      "Exit code: 0 if it was done, 1 if the answer was no, if nothing is stored for the key or of such a",
+      "cache, or not all keys were looked at (--delete), 3 if Redis can't be asked or did not answer",
+      "(then it may have been done or not), 64 if an argument is wrong or missing."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -55,10 +54,6 @@ import picocli.CommandLine.Parameters;
 final class CacheInvalidateCommand implements Callable<Integer> {
   /** How many keys are worth a look for a better answer. */
   private static final long LOOK = 200_000;
-
-  private static final String UNSURE =
-      "It counts only if the cache was built with tagLag, which no stored value shows; else its"
-          + " values are still served: use --all --delete.";
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
   private String cache = "";
@@ -85,6 +80,12 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   private boolean delete;
 
   @Option(
+      names = "--keys-with-colons",
+      description =
+          "with --delete: keys of this cache hold colons; CACHE is no prefix of other caches")
+  private boolean keysWithColons;
+
+  @Option(
       names = "--scan-keys",
       paramLabel = "N",
       description =
@@ -92,7 +93,9 @@ final class CacheInvalidateCommand implements Callable<Integer> {
               + " 200000 to see whether there are values)")
   private @Nullable Long scanKeys;
 
-  @Option(names = "--yes", description = "do not ask; needed for --all where there is no terminal")
+  @Option(
+      names = "--yes",
+      description = "do not ask; for --all, or a key that holds no value of Paddock's")
   private boolean yes;
 
   @Option(names = "--stale", description = "make the value stale instead of removing it (expire)")
@@ -133,7 +136,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     MADE_STALE,
     /** Whether the cache looks at barriers is not known. */
     BARRIER_RAISED,
-    /** A barrier was raised, and nothing is stored that it would outdate. */
+    /** It was done, and nothing is stored that it would concern. */
     NOTHING_STORED,
     /** Not all keys were looked at. */
     PARTLY,
@@ -169,6 +172,9 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     }
     if (delete && !all) {
       throw options.refused("--delete goes with --all");
+    }
+    if (keysWithColons && !delete) {
+      throw options.refused("--keys-with-colons goes with --all --delete");
     }
     if (scanKeys != null && scanKeys < 1) {
       throw options.refused("--scan-keys: must be at least 1, is " + scanKeys);
@@ -207,45 +213,55 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       throws InterruptedException {
     byte[] space = Values.space(options.prefix(), cache);
     ValueView before = values.view(space, Values.key(space, one));
+    if (before.state() == ValueView.State.UNREADABLE
+        && !agreed(
+            screen,
+            before.key()
+                + " holds no value that Paddock can read, and may be somebody else's. Delete it?")) {
+      return told(screen, Outcome.DECLINED, null, "not invalidated");
+    }
     if (stale) {
       target.expire(one);
     } else {
       target.invalidate(one);
     }
     boolean missing = before.state() == ValueView.State.MISSING;
+    FillLease lease = before.lease();
+    if (missing && (lease == null || lease.owner() == null)) {
+      KeySpace.Found found = values.keys(options.prefix(), cache).look(LOOK, screen);
+      String doubt = !found.some() && found.complete() ? ", and " + found.doubt(cache) : "";
+      return told(
+          screen, Outcome.NOTHING_STORED, null, before.key() + ": nothing was stored" + doubt);
+    }
     String text =
         before.key()
             + (stale ? ": made stale" : ": invalidated")
             + "; it was "
-            + (missing ? "not there" : before.summary());
-    if (missing) {
-      KeySpace.Found found = values.keys(options.prefix(), cache).look(LOOK, screen);
-      if (!found.some() && found.complete()) {
-        text += ", and " + found.doubt(cache);
-      }
-    }
+            + (missing ? "being loaded" : before.summary());
     return told(screen, stale ? Outcome.MADE_STALE : Outcome.INVALIDATED, null, text);
+  }
+
+  private boolean agreed(Screen screen, String question) {
+    if (yes) {
+      return true;
+    }
+    Boolean answer = screen.confirm(question);
+    if (answer == null) {
+      throw options.refused(question + " Nothing was done: without a terminal add --yes");
+    }
+    return answer;
   }
 
   private int many(Values values, Cache<String, byte[]> target, Screen screen)
       throws InterruptedException {
     String name = options.prefix() + cache;
     KeySpace keys = values.keys(options.prefix(), cache);
-    KeySpace.Found found =
-        delete
-            ? KeySpace.Found.NOTHING_KNOWN
-            : keys.look(scanKeys == null ? LOOK : scanKeys, screen);
-    if (all && !yes) {
-      Boolean answer = screen.confirm(question(name, found));
-      if (answer == null) {
-        throw options.refused("--all asks first: without a terminal add --yes");
-      }
-      if (!answer) {
-        return told(screen, Outcome.DECLINED, null, "not invalidated");
-      }
-    }
     if (delete) {
       return deleted(name, keys, screen);
+    }
+    KeySpace.Found found = keys.look(scanKeys == null ? LOOK : scanKeys, screen);
+    if (all && !agreed(screen, question(name, found))) {
+      return told(screen, Outcome.DECLINED, null, "not invalidated");
     }
     if (tag == null) {
       target.clear();
@@ -263,20 +279,41 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     String raised = name + ": a barrier was raised for " + what;
     return !found.some() && found.complete()
         ? told(screen, Outcome.NOTHING_STORED, null, raised + ", but " + found.doubt(cache))
-        : told(screen, Outcome.BARRIER_RAISED, null, raised + ". " + UNSURE);
+        : told(screen, Outcome.BARRIER_RAISED, null, raised + ". " + unsure(found));
   }
 
-  private String question(String name, KeySpace.Found found) {
-    if (delete) {
-      return "Search all values of " + name + " and delete them? Each is loaded again.";
-    }
+  private static String unsure(KeySpace.Found found) {
+    String why =
+        found.failure() == null
+            ? "which none of the values looked at shows"
+            : "which is not known, for its values could not be looked at (" + found.failure() + ")";
+    return "It counts only if the cache was built with tagLag, "
+        + why
+        + "; else its values are still served: use --all --delete.";
+  }
+
+  private static String question(String name, KeySpace.Found found) {
     return found.tagged()
         ? "Invalidate all values of " + name + "? Each is loaded again."
-        : "Raise a barrier for all values of " + name + "? " + UNSURE;
+        : "Raise a barrier for all values of " + name + "? " + unsure(found);
   }
 
   private int deleted(String name, KeySpace keys, Screen screen) throws InterruptedException {
-    KeySpace.Deleted deleted = keys.delete(scanKeys == null ? Long.MAX_VALUE : scanKeys, screen);
+    long limit = scanKeys == null ? Long.MAX_VALUE : scanKeys;
+    KeySpace.Survey survey = keys.survey(limit, screen);
+    if (!keysWithColons && !survey.withColons().isEmpty()) {
+      throw options.refused(
+          "Nothing was deleted: "
+              + survey.withColons().text()
+              + " may belong to other caches. If so, name one of them, with --prefix "
+              + name
+              + ": or what else stands before its name; if all are of this cache, add --keys-with-colons");
+    }
+    if (!agreed(
+        screen, "Delete " + survey.all().text() + " of " + name + "? Each is loaded again.")) {
+      return told(screen, Outcome.DECLINED, null, "not invalidated");
+    }
+    KeySpace.Deleted deleted = keys.delete(limit, screen);
     StringBuilder text = new StringBuilder(name);
     text.append(": ")
         .append(deleted.values())

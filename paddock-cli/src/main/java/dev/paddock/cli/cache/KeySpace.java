@@ -43,6 +43,9 @@ final class KeySpace {
   /** So many keys that look like values with another prefix are looked into. */
   private static final int OTHERS = 20;
 
+  /** So many keys are shown before all are deleted. */
+  private static final int SHOWN = 5;
+
   private static final byte[] OURS = StoredForm.KEYS.getBytes(UTF_8);
 
   private final Masters masters;
@@ -81,10 +84,14 @@ final class KeySpace {
    * @param tagged whether one has tags, so that the cache was built with tagLag
    * @param complete whether all keys were looked at, or enough
    * @param elsewhere the prefix of a cache of the same name; null if none was seen
+   * @param failure why nothing could be looked at; null if it could
    */
-  record Found(boolean some, boolean tagged, boolean complete, @Nullable String elsewhere) {
-    static final Found NOTHING_KNOWN = new Found(false, false, false, null);
-
+  record Found(
+      boolean some,
+      boolean tagged,
+      boolean complete,
+      @Nullable String elsewhere,
+      @Nullable String failure) {
     /** Why there may be nothing, in plain words. */
     String doubt(String cache) {
       return elsewhere == null
@@ -107,7 +114,7 @@ final class KeySpace {
     try {
       return looked(limit, screen);
     } catch (PaddockException | RedisException e) {
-      return Found.NOTHING_KNOWN;
+      return new Found(false, false, false, null, String.valueOf(e.getMessage()));
     } finally {
       screen.endProgress();
     }
@@ -135,17 +142,17 @@ final class KeySpace {
         }
         for (ValueHead head : heads(master, own)) {
           if (head != null && head.tagged()) {
-            return new Found(true, true, true, null);
+            return new Found(true, true, true, null, null);
           }
           seen += head == null ? 0 : 1;
         }
         if (seen >= SAMPLE) {
-          return new Found(true, false, true, null);
+          return new Found(true, false, true, null, null);
         }
       }
       complete &= scan.complete();
     }
-    return new Found(seen > 0, false, complete, elsewhere);
+    return new Found(seen > 0, false, complete, elsewhere, null);
   }
 
   private @Nullable String prefixOf(byte[] key) {
@@ -158,6 +165,58 @@ final class KeySpace {
       }
     }
     return null;
+  }
+
+  /** Values, counted, and the keys of the first few. */
+  static final class Tally {
+    private final List<String> shown = new ArrayList<>();
+    private long count;
+
+    private void add(byte[] key) {
+      if (count++ < SHOWN) {
+        shown.add(StoreKey.of(key).toString());
+      }
+    }
+
+    boolean isEmpty() {
+      return count == 0;
+    }
+
+    String text() {
+      String keys = " (" + String.join(", ", shown) + (count > SHOWN ? ", ...)" : ")");
+      return count + (count == 1 ? " value" : " values") + (isEmpty() ? "" : keys);
+    }
+  }
+
+  /**
+   * What would be deleted.
+   *
+   * @param all the values
+   * @param withColons those that may as well be of a cache whose prefix is the name of this one
+   */
+  record Survey(Tally all, Tally withColons) {}
+
+  /** Counts the values, among about so many keys of each master, and changes nothing. */
+  Survey survey(long limit, Screen screen) throws InterruptedException {
+    Survey survey = new Survey(new Tally(), new Tally());
+    for (StatefulRedisConnection<byte[], byte[]> master : masters.all()) {
+      Scan scan = new Scan(master, limit, screen);
+      while (scan.next()) {
+        List<byte[]> own = scan.keys.stream().filter(key -> startsWith(key, 0, space)).toList();
+        List<@Nullable ValueHead> heads = heads(master, own);
+        for (int i = 0; i < own.size(); i++) {
+          byte[] key = own.get(i);
+          if (heads.get(i) != null) {
+            survey.all().add(key);
+            if (new String(key, space.length, key.length - space.length, UTF_8).contains(":")) {
+              survey.withColons().add(key);
+            }
+          }
+        }
+      }
+    }
+    screen.endProgress();
+    return survey;
   }
 
   /**

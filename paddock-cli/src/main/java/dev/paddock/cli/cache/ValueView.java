@@ -58,6 +58,7 @@ record ValueView(
       long keptMillis,
       List<String> tags,
       List<String> outdatedBy,
+      boolean cleared,
       @Nullable String loader,
       @Nullable Long loadingMillis,
       String lease) {}
@@ -116,7 +117,12 @@ record ValueView(
         state() == State.FRESH
             ? "fresh for another " + span(soft - nowMillis)
             : "stale for " + span(nowMillis - soft);
-    return what + age + (outdatedBy().isEmpty() ? "" : ", and outdated by " + barrierNames());
+    // Only a cache with tagLag stores tags, and only such a one looks at barriers.
+    String caveat =
+        entry.tags().isEmpty() ? " if that was built with tagLag; else it is still served" : "";
+    return what
+        + age
+        + (outdatedBy().isEmpty() ? "" : ", and outdated by " + barrierNames() + caveat);
   }
 
   private String barrierNames() {
@@ -225,7 +231,8 @@ record ValueView(
         entry == null ? null : entry.seq(),
         leftMillis,
         entry == null ? List.of() : entry.tags(),
-        outdatedBy(),
+        outdatedBy().stream().filter(tag -> !tag.isEmpty()).toList(),
+        outdatedBy().contains(""),
         loading == null ? null : loading.owner(),
         loading == null
             ? null

@@ -18,12 +18,17 @@ import dev.paddock.redis.StoredForm;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 /** The commands around values, at real servers. */
 final class CacheToolIT {
@@ -314,5 +319,101 @@ final class CacheToolIT {
     assertThat(ran.err()).contains("the connection was refused");
     assertThat(ran.all()).doesNotContain("geheim");
     assertThat(ran.exitCode()).isEqualTo(ExitCodes.UNREACHABLE);
+  }
+
+  @Test
+  void delete_ofAPrefixTakenForACache_isRefusedWithCountAndKeys() {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        Paddock paddock = Paddock.connect(server.uri())) {
+      String at = "--redis=" + server.uri();
+      Cache<String, String> posts = posts(paddock);
+      posts.put("1", "one");
+      Ran ran = cache("invalidate", "shop", "--all", "--delete", "--yes", at);
+      assertThat(posts.getIfPresent("1")).isEqualTo("one");
+      assertThat(ran.err()).contains("1 value (shop:posts:1)", "--prefix shop:");
+      assertThat(ran.exitCode()).isEqualTo(ExitCodes.USAGE);
+      assertThat(cache("invalidate", "posts", "--prefix=shop:", "--all", "--delete", at).err())
+          .contains("Delete 1 value (shop:posts:1)");
+      assertThat(
+              invalidate("shop", "--all", "--delete", "--yes", "--keys-with-colons", at).deleted())
+          .isEqualTo(1);
+    }
+  }
+
+  @Test
+  void invalidate_ofAKeyOfSomebodyElse_asksFirst() {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      String at = "--redis=" + server.uri();
+      server.console().command("SET", "session:1", "theirs");
+      server.console().command("HSET", "session:2", "user", "bob");
+      for (String key : new String[] {"1", "2"}) {
+        assertThat(cache("invalidate", "session", key, at).exitCode()).isEqualTo(ExitCodes.USAGE);
+        assertThat(cache("invalidate", "session", key, "--stale", at).exitCode())
+            .isEqualTo(ExitCodes.USAGE);
+        assertThat(server.console().text("TYPE", "session:" + key)).isNotEqualTo("none");
+        assertThat(cache("invalidate", "session", key, "--yes", at).exitCode()).isZero();
+        assertThat(server.console().text("TYPE", "session:" + key)).isEqualTo("none");
+      }
+    }
+  }
+
+  @Test
+  void invalidate_withThePrefixForgotten_findsNothing() {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        Paddock paddock = Paddock.connect(server.uri())) {
+      String at = "--redis=" + server.uri();
+      posts(paddock).put("1", "one");
+      Ran ran = cache("invalidate", "posts", "1", "--json", at);
+      assertThat(ran.out()).contains("NOTHING_STORED", "add --prefix shop:");
+      assertThat(ran.exitCode()).isEqualTo(ExitCodes.NO);
+    }
+  }
+
+  @Test
+  void show_ofAClearedValueWithoutTags_saysThatItMayBeServed() {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        Paddock paddock = Paddock.connect(server.uri())) {
+      String at = "--redis=" + server.uri();
+      posts(paddock).put("1", "one");
+      assertThat(cache("invalidate", "posts", "--prefix=shop:", "--all", "--yes", at).exitCode())
+          .isZero();
+      assertThat(show(server, "1", "--json").out())
+          .contains("if that was built with tagLag", "\"outdatedBy\":[]", "\"cleared\":true");
+    }
+  }
+
+  @Test
+  void invalidate_withoutTheRightToScan_saysThatItCouldNotLook() {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      server.console().command("ACL", "SETUSER", "default", "-scan");
+      assertThat(invalidate("posts", "--tag=news", "--redis=" + server.uri()).text())
+          .contains("could not be looked at", "NOPERM")
+          .doesNotContain("none of the values");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"watch posts", "watch posts 1"})
+  void watch_whileRedisIsGone_saysSoAndGoesOn(String words) throws Exception {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      StringWriter said = new StringWriter();
+      CommandLine command =
+          new CommandLine(new CacheCommand())
+              .setOut(new PrintWriter(said))
+              .setErr(new PrintWriter(said));
+      Thread watching =
+          new Thread(() -> command.execute((words + " --redis=" + server.uri()).split(" ", -1)));
+      watching.start();
+      try {
+        await().atMost(LIMIT).until(said::toString, text -> text.contains("  now  "));
+        server.kill();
+        await().atMost(LIMIT).until(said::toString, text -> text.contains("  outage  "));
+        server.restart();
+        await().atMost(LIMIT).until(said::toString, text -> text.contains("answers again"));
+      } finally {
+        watching.interrupt();
+        watching.join(LIMIT.toMillis());
+      }
+    }
   }
 }
