@@ -17,6 +17,7 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -76,14 +77,21 @@ public final class LiveDemo implements AutoCloseable {
    *
    * @param plan which one; checked
    * @param listener is told, by several threads, one at a time
+   * @param stopped whether it is to end; who makes it so interrupts the thread too
    * @throws InterruptedException if the thread was interrupted: the processes have been ended
    */
-  public void run(LivePlan plan, Consumer<String> listener) throws InterruptedException {
+  public void run(LivePlan plan, Consumer<String> listener, BooleanSupplier stopped)
+      throws InterruptedException {
     Experiment experiment = plan.toExperiment();
     Settings settings = plan.toSettings();
     listen(listener);
     try {
-      Row row = open(plan, settings).run(experiment, settings);
+      Demo opened = open(plan, settings);
+      // An interrupt may get lost in clients while they start and shut down.
+      if (Thread.interrupted() || stopped.getAsBoolean()) {
+        throw new InterruptedException("stopped");
+      }
+      Row row = opened.run(experiment, settings);
       tell(new RowLine("row", row));
     } catch (StoreException
         | PaddockInterruptedException

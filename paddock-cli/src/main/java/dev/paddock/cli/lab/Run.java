@@ -55,9 +55,7 @@ final class Run {
     try {
       // What came of a run is always told.
       boolean mark = line.startsWith("{\"t\":\"mark\"");
-      // What goes wrong in a run that is being stopped is no news.
-      boolean consequence = cancelled && line.startsWith("{\"t\":\"error\"");
-      if (over || consequence || (mark && lines.size() > LINES_MAX)) {
+      if (over || (mark && lines.size() > LINES_MAX)) {
         return;
       }
       judged |= line.startsWith("{\"t\":\"row\"");
@@ -68,9 +66,9 @@ final class Run {
     }
   }
 
-  /** Ends it; if it was cancelled before there was a verdict, that is told. */
+  /** Ends it, unless it is over. */
   void end() {
-    endWith(isCancelled() ? STOPPED : null);
+    endWith(null);
   }
 
   /** Ends it because the lab ends. */
@@ -131,7 +129,7 @@ final class Run {
     }
   }
 
-  /** Ends it before its time. */
+  /** Ends it before its time: at once for who looks on, however long cleaning up takes. */
   void cancel() {
     lock.lock();
     try {
@@ -139,6 +137,7 @@ final class Run {
       if (runner != null) {
         runner.interrupt();
       }
+      endWith(STOPPED);
     } finally {
       lock.unlock();
     }

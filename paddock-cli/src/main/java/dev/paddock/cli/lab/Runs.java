@@ -94,7 +94,7 @@ final class Runs implements AutoCloseable {
   private void run(Run run) {
     try {
       if (run.begin()) {
-        demo.run(run.plan(), run::tell);
+        demo.run(run.plan(), run::tell, run::isCancelled);
       }
     } catch (InterruptedException e) {
       if (closed.get() || !run.isCancelled()) {

@@ -1,0 +1,26 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+final class LiveDemoIT {
+  @Test
+  void run_stoppedWhileRedisStarts_doesNotBeginThoughTheInterruptIsLost() {
+    LivePlan plan =
+        new LivePlan("paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null);
+    List<String> told = new CopyOnWriteArrayList<>();
+    try (LiveDemo demo = new LiveDemo()) {
+      assertThatExceptionOfType(InterruptedException.class)
+          .isThrownBy(() -> demo.run(plan, told::add, () -> !told.isEmpty()));
+    }
+    assertThat(told.toString()).contains("Starting Redis.").doesNotContain("begun");
+  }
+}
