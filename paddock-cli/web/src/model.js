@@ -3,7 +3,7 @@
 
 const MS = 1000;
 
-const SIGN_ORDER = ['miss', 'stale', 'accepted', 'refused', 'unknown', 'lost', 'degraded', 'invalidated', 'killed', 'paused', 'resumed', 'moved', 'freed'];
+const SIGN_ORDER = ['miss', 'stale', 'accepted', 'refused', 'unknown', 'doubted', 'lost', 'degraded', 'invalidated', 'killed', 'paused', 'resumed', 'moved', 'freed'];
 
 /** Outcomes of a fill after which the value is stored. */
 const ACCEPTED = new Set(['STORED', 'STORED_LATE']);
@@ -160,6 +160,7 @@ export class RunModel {
         break;
       case 'LeaseRenewed':
         if (lease) lease.renewed.push(m.at);
+        if (lease?.lost) this.reprieve(lease);
         break;
       case 'LeaseLost':
         if (lease && !lease.lost) lease.lost = m.at;
@@ -189,6 +190,15 @@ export class RunModel {
     }
     const kind = kindOf(m);
     if (kind) this.marks.push({ lane, at: m.at, since: m.since, kind, name: m.k, detail: m.d, cell: m.c });
+  }
+
+  /** A holder goes by its own clock. If Redis renews the lease after all, nobody else has had it. */
+  reprieve(lease) {
+    const sign = this.marks.find((m) => m.kind === 'lost' && m.lane === lease.lane && m.at === lease.lost);
+    if (sign?.detail !== 'ran out') return;
+    sign.kind = 'doubted';
+    sign.detail = 'ran out by the clock of its holder, but Redis renewed it';
+    lease.lost = 0;
   }
 
   /** The time at which all is over, in ms. */

@@ -16,6 +16,7 @@ export const SIGNS = {
   accepted: { label: 'fill or write accepted', color: '--accepted' },
   refused: { label: 'fill, write or acquire refused', color: '--refused' },
   unknown: { label: 'outcome unknown', color: '--ink-soft' },
+  doubted: { label: 'lease in doubt, then renewed', color: '--ink-soft' },
   lost: { label: 'lease lost', color: '--refused' },
   degraded: { label: 'told to retry later', color: '--ink' },
   invalidated: { label: 'invalidated', color: '--invalidated' },
@@ -70,6 +71,9 @@ export function drawSign(ctx, kind, x, y, s, color, paper) {
       ctx.stroke();
       break;
     }
+    case 'doubted':
+      ctx.strokeRect(x - s * 0.7, y - s * 0.7, s * 1.4, s * 1.4);
+      break;
     case 'lost':
       ctx.arc(x, y, s * 0.85, 0, 7);
       ctx.moveTo(x - s * 0.6, y + s * 0.6);

@@ -101,3 +101,13 @@ test('the key of the lanes names what occurs and nothing else', () => {
   [mark('LeaseGranted', 2150), mark('Killed', 3000)].forEach((line) => model.add(line));
   assert.deepEqual(model.keys(), ['load', 'failed', 'waiting', 'lease', 'expiring', 'dead', 'miss', 'killed']);
 });
+
+test('a lease that is renewed after it seemed to run out was in doubt, and is not lost', () => {
+  const after = (d) => {
+    const model = new RunModel(DEFAULTS);
+    [begun, mark('LeaseGranted', 2000), mark('LeaseLost', 3000, { d }), mark('LeaseRenewed', 4000), mark('LeaseEnded', 5000)].forEach((line) => model.add(line));
+    return [model.keys(), model.leaseList[0].lost];
+  };
+  assert.deepEqual(after('ran out'), [['lease', 'doubted'], 0]);
+  assert.deepEqual(after('INVALIDATED'), [['lease', 'expiring', 'lost'], 3000]);
+});
