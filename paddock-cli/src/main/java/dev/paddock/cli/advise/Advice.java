@@ -233,8 +233,22 @@ final class Advice {
         staleWindow(),
         "s",
         "lease + load p99 + 1 / rate: nobody waits even if the process that loads is killed");
-    add(all, "earlyRefresh", beta(), "", betaReason());
+    if (isBeyondEarlyRefresh()) {
+      all.add(
+          new Figure(
+              "earlyRefresh",
+              0,
+              "",
+              "off",
+              "with each beta up to 10 callers meet more than 1 % of the expiries"));
+    } else {
+      add(all, "earlyRefresh", beta(), "", betaReason());
+    }
     return all;
+  }
+
+  private boolean isBeyondEarlyRefresh() {
+    return load.beta() == 0 && noticed(beta()) > NOTICED_MAX;
   }
 
   private String betaReason() {
@@ -261,9 +275,12 @@ final class Advice {
     }
     if (load.p99() > load.maxWait()) {
       all.add(
-          "Of 100 loads one is longer than maxWait ("
+          (load.p50() > load.maxWait()
+                  ? "At least half of the loads are"
+                  : "Of 100 loads at least one is")
+              + " longer than maxWait ("
               + Spans.text(load.maxWait())
-              + "): who waits for it gets what otherwise(...) says. Raise maxWait above "
+              + "): who waits that long gets what otherwise(...) says. Raise maxWait above "
               + Spans.text(load.p99())
               + ", or serve stale values.");
     }
@@ -308,7 +325,7 @@ final class Advice {
     Map<String, Object> recommended = new LinkedHashMap<>();
     recommended.put("leaseSeconds", lease());
     recommended.put("serveStaleForSecondsMin", staleWindow());
-    recommended.put("earlyRefreshBeta", beta());
+    recommended.put("earlyRefreshBeta", isBeyondEarlyRefresh() ? 0 : beta());
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("given", given);
     all.put("expected", expected);

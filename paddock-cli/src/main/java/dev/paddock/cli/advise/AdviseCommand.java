@@ -294,7 +294,7 @@ public final class AdviseCommand implements Callable<Integer> {
     Workload given = advice.workload();
     out.println(
         "A key asked for "
-            + Spans.number(given.rate())
+            + Spans.rate(given.rate())
             + " times a second by "
             + processes
             + " processes together, loaded in "

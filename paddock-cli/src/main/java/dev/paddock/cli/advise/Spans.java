@@ -4,6 +4,8 @@
  */
 package dev.paddock.cli.advise;
 
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -40,6 +42,13 @@ final class Spans implements ITypeConverter<Double> {
       return number(seconds) + " s";
     }
     return seconds < 7_200 ? number(seconds / 60) + " min" : number(seconds / 3_600) + " h";
+  }
+
+  /** Writes a rate, which is never rounded to none. */
+  static String rate(double value) {
+    return value >= 0.1
+        ? number(value)
+        : BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
   }
 
   /** Writes a number with about three digits. */

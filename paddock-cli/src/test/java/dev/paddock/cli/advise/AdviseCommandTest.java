@@ -135,4 +135,15 @@ final class AdviseCommandTest {
     assertThat(execute("--metrics=" + file)).isEqualTo(2);
     assertThat(err.toString()).contains("line 2 is no sample");
   }
+
+  @Test
+  void key_thatNoBetaHelps_isAdvisedNone() {
+    assertThat(execute("--requests-per-second=0.001", "--load-p50=10m", "--ttl=1s")).isZero();
+    assertThat(out.toString())
+        .contains("0.001 times a second", "At least half of the loads")
+        .containsPattern("earlyRefresh +off")
+        .doesNotContain("at most 1 %");
+    assertThat(execute("--requests-per-second=0.001", "--load-p50=10m", "--json")).isZero();
+    assertThat(out.toString()).contains("\"earlyRefreshBeta\":0.0");
+  }
 }
