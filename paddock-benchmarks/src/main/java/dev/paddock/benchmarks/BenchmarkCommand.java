@@ -4,7 +4,6 @@
  */
 package dev.paddock.benchmarks;
 
-import dev.paddock.PaddockException;
 import dev.paddock.redis.internal.RedisUriText;
 import io.lettuce.core.RedisURI;
 import java.io.IOException;
@@ -31,6 +30,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Measures each figure beside its bound, and prints a table or JSON. */
 @Command(
@@ -117,6 +117,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
         new CommandLine(command)
             .setUsageHelpAutoWidth(false)
             .setUsageHelpWidth(100)
+            .setExpandAtFiles(false)
             .setParameterExceptionHandler(BenchmarkCommand::refuse);
     List<String> footer = new ArrayList<>(List.of("", "Figures:"));
     for (Figure figure : Figure.values()) {
@@ -127,9 +128,29 @@ public final class BenchmarkCommand implements Callable<Integer> {
     return line;
   }
 
+  /** Repeats no argument that may be or hold a password. */
+  private static String mistake(ParameterException e, String[] args) {
+    if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
+      String first = unmatched.getUnmatched().get(0);
+      return (first.startsWith("-")
+              ? "Unknown option: '" + first.replaceFirst("(?s)^(--[\\w-]*|-.?).*", "$1") + "'"
+              : "an argument too many (not shown: it may hold a password)")
+          + "; a server is named by --redis URI, a password comes from "
+          + PASSWORD_VARIABLE;
+    }
+    String text = String.valueOf(e.getMessage());
+    boolean repeats =
+        Arrays.stream(args)
+            .filter(arg -> arg.contains("@"))
+            // Of a list, the first part is complained of.
+            .map(arg -> arg.replaceFirst("^--[a-z-]+=", "").split(",", -1)[0])
+            .anyMatch(text::contains);
+    return repeats ? "an argument is out of place (not shown: it may hold a password)" : text;
+  }
+
   private static int refuse(ParameterException e, String[] args) {
     PrintWriter err = e.getCommandLine().getErr();
-    err.println(e.getMessage());
+    err.println(mistake(e, args));
     err.println("See ./paddock benchmark --help");
     return e.getCommandLine().getCommandSpec().exitCodeOnInvalidInput();
   }
@@ -187,11 +208,12 @@ public final class BenchmarkCommand implements Callable<Integer> {
       return 1;
     }
     List<GivenServer.Measured> measured;
+    List<Unmeasured> unmeasured = new ArrayList<>();
     String address;
     try {
       String uri = RedisUriText.withCredentials(given, null, password);
       try (GivenServer server = new GivenServer(uri, rounds, progress)) {
-        measured = server.measure();
+        measured = server.measure(unmeasured);
       }
       RedisURI parsed = RedisURI.create(uri);
       address = parsed.getHost() + ":" + parsed.getPort();
@@ -201,21 +223,19 @@ public final class BenchmarkCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       progress.println("--redis: " + e.getMessage());
       return 2;
-    } catch (PaddockException e) {
-      // Its messages hold no password.
-      progress.println("The server can't be measured: " + e.getMessage());
-      progress.println("A password is taken from " + PASSWORD_VARIABLE + " if the URI has none.");
-      return 1;
     } catch (RuntimeException e) {
-      // A server's own words may repeat what was sent to it, a password included.
-      progress.println("The server can't be measured: " + e.getClass().getSimpleName());
-      progress.println("./paddock doctor says what may be wrong with it.");
+      String reason = GivenServer.reason(e);
+      progress.println("The server can't be measured: " + reason);
+      progress.println(
+          reason.contains("password")
+              ? "A password is taken from " + PASSWORD_VARIABLE + " if the URI has none."
+              : "./paddock doctor says what may be wrong with it.");
       return 1;
     }
     out.print(
         json
-            ? GivenReport.json(address, measured) + "\n"
-            : address + "\n\n" + GivenReport.table(measured));
+            ? GivenReport.json(address, measured, unmeasured) + "\n"
+            : address + "\n\n" + GivenReport.table(measured) + missing(unmeasured));
     out.flush();
     if (plot != null) {
       try {
@@ -225,7 +245,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
         return 1;
       }
     }
-    return 0;
+    return unmeasured.isEmpty() ? 0 : 1;
   }
 
   /** Looked at before anything is measured; empty if nothing speaks against it. */
@@ -355,7 +375,12 @@ public final class BenchmarkCommand implements Callable<Integer> {
             report.java(),
             report.redis()));
     text.append(Table.draw(report.lines()));
-    for (Unmeasured figure : report.unmeasured()) {
+    return text + missing(report.unmeasured());
+  }
+
+  private static String missing(List<Unmeasured> unmeasured) {
+    StringBuilder text = new StringBuilder();
+    for (Unmeasured figure : unmeasured) {
       text.append("NOT MEASURED: ")
           .append(figure.figure())
           .append(": ")

@@ -80,10 +80,11 @@ final class GivenReport {
         micros.p99() / 1e3);
   }
 
-  static String json(String server, List<GivenServer.Measured> all) {
+  static String json(String server, List<GivenServer.Measured> all, List<Unmeasured> unmeasured) {
     Map<String, Object> report = new LinkedHashMap<>();
     report.put("server", server);
     report.put("measured", all);
+    report.put("unmeasured", unmeasured);
     return Json.write(report);
   }
 }

@@ -14,6 +14,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
+import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.internal.RedisUriText;
@@ -21,6 +22,7 @@ import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.redis.lettuce.LettuceServers;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
@@ -32,9 +34,11 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -156,20 +160,49 @@ final class GivenServer implements AutoCloseable {
     }
   }
 
-  /** Measures everything, in the order of the report. */
-  List<Measured> measure() throws InterruptedException {
+  /** One of the measurements. */
+  private interface Stage {
+    Measured run() throws InterruptedException;
+  }
+
+  /**
+   * Measures everything, in the order of the report.
+   *
+   * @param unmeasured takes the stage that fails and those after it, which would measure an outage
+   */
+  List<Measured> measure(List<Unmeasured> unmeasured) throws InterruptedException {
+    Map<String, Stage> stages = new LinkedHashMap<>();
+    stages.put("round trip", this::roundTrip);
+    stages.put("hit", this::hit);
+    stages.put("fill", this::fill);
+    stages.put("herd", this::herd);
+    stages.put("lease hand-over", this::handOver);
     List<Measured> all = new ArrayList<>();
-    say("round trip");
-    all.add(roundTrip());
-    say("hit");
-    all.add(hit());
-    say("fill");
-    all.add(fill());
-    say("herd");
-    all.add(herd());
-    say("lease hand-over");
-    all.add(handOver());
+    for (Map.Entry<String, Stage> stage : stages.entrySet()) {
+      if (!unmeasured.isEmpty()) {
+        unmeasured.add(new Unmeasured(stage.getKey(), "not tried"));
+        continue;
+      }
+      say(stage.getKey());
+      try {
+        all.add(stage.getValue().run());
+      } catch (RuntimeException e) {
+        say("  could not be measured: " + reason(e));
+        unmeasured.add(new Unmeasured(stage.getKey(), reason(e)));
+      }
+    }
     return all;
+  }
+
+  /** Why something has failed. Other words of a server than these may repeat a password. */
+  static String reason(RuntimeException thrown) {
+    for (Throwable each = thrown; each != null; each = each.getCause()) {
+      String message = String.valueOf(each.getMessage());
+      if (each instanceof PaddockException || message.matches("(NOPERM|OOM|READONLY|MOVED) .*")) {
+        return message;
+      }
+    }
+    return thrown.getClass().getSimpleName();
   }
 
   private void say(String what) {
@@ -474,6 +507,10 @@ final class GivenServer implements AutoCloseable {
     paddocks.forEach(Paddock::close);
     try {
       removeKeys();
+    } catch (RedisException e) {
+      say(
+          "The keys of this run were not removed; all but a counter end within two minutes: "
+              + reason(e));
     } finally {
       connection.close();
       client.shutdown();

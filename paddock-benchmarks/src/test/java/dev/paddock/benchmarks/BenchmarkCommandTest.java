@@ -70,4 +70,19 @@ final class BenchmarkCommandTest {
     List<Unmeasured> unmeasured = List.of(new Unmeasured("herd", "why"));
     assertThat(BenchmarkCommand.exitCode(List.of(), unmeasured, false)).isEqualTo(1);
   }
+
+  @Test
+  void password_inTheWrongPlace_isNotRepeated() {
+    for (String args :
+        List.of(
+            "redis://:hunter2@h",
+            "-a hunter2",
+            "--password=hunter2",
+            "--only redis://:hunter2@h",
+            "--plot --redis=redis://:hunter2@h")) {
+      StringWriter err = new StringWriter();
+      assertThat(line.setErr(new PrintWriter(err)).execute(args.split(" ", -1))).isEqualTo(2);
+      assertThat(err.toString()).contains("--help").doesNotContain("hunter2");
+    }
+  }
 }

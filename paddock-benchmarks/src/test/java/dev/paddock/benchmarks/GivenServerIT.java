@@ -137,7 +137,9 @@ final class GivenServerIT {
   void replica_isToldInPlainWords() {
     try (RedisServerProcess server = RedisServerProcess.start("--replicaof", "127.0.0.1 1")) {
       assertThat(measure(server.uri(), false, null)).isEqualTo(1);
-      assertThat(progress.toString(UTF_8)).contains("it is a replica: name its primary");
+      assertThat(progress.toString(UTF_8))
+          .contains("it is a replica: name its primary")
+          .doesNotContain("PADDOCK_REDIS_PASSWORD");
     }
   }
 
@@ -151,5 +153,17 @@ final class GivenServerIT {
   void uri_ofAnotherKind_isRefusedWithoutShowingIt(String uri) {
     assertThat(measure(uri, false, null)).isEqualTo(2);
     assertThat(progress.toString(UTF_8)).startsWith("--redis: ").doesNotContain("geheim");
+  }
+
+  @Test
+  void rights_thatAreMissing_areNamedAndFinishedFiguresKept() {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      server.console().command("ACL", "SETUSER", "default", "-exists", "-unlink");
+      assertThat(measure(server.uri(), true, null)).isEqualTo(1);
+      assertThat(progress.toString(UTF_8)).contains("NOPERM", "'exists'", "'unlink'");
+      JsonNode report = JsonMapper.shared().readTree(out.toString(UTF_8));
+      assertThat(report.get("measured")).hasSize(4);
+      assertThat(report.get("unmeasured").toString()).contains("lease hand-over");
+    }
   }
 }
