@@ -243,7 +243,7 @@ record ValueView(
   void print(Screen screen) {
     String style =
         switch (state()) {
-          case FRESH -> "fg(green),bold";
+          case FRESH -> outdatedBy().isEmpty() ? "fg(green),bold" : "fg(yellow),bold";
           case STALE -> "fg(yellow),bold";
           case MISSING -> "bold";
           case UNREADABLE -> "fg(red),bold";

@@ -443,7 +443,7 @@ final class Judge {
                 text.append(text.isEmpty() ? "" : ", ")
                     .append(one.getValue())
                     .append(' ')
-                    .append(words(one.getKey())));
+                    .append(words(one.getKey(), one.getValue())));
     String what =
         (text.isEmpty() ? "none of Paddock's own" : text.toString())
             + (keys.complete()
@@ -514,17 +514,18 @@ final class Judge {
         : "";
   }
 
-  private static String words(StoredForm.Role role) {
+  private static String words(StoredForm.Role role, long count) {
+    String s = count == 1 ? "" : "s";
     return switch (role) {
-      case FILL_LEASE -> "fill leases and hold-offs";
-      case LEASE -> "leases";
-      case LEASE_COUNTER -> "counters of tokens";
-      case FENCE -> "fences";
-      case BARRIER -> "barriers";
-      case REDLOCK_LEASE -> "Redlock leases";
-      case REDLOCK_COUNTERS -> "Redlock counters";
-      case REDLOCK_EPOCH -> "Redlock epochs";
-      case OTHER -> "others";
+      case FILL_LEASE -> "fill lease" + s + " or hold-off" + s;
+      case LEASE -> "lease" + s;
+      case LEASE_COUNTER -> "counter" + s + " of tokens";
+      case FENCE -> "fence" + s;
+      case BARRIER -> "barrier" + s;
+      case REDLOCK_LEASE -> "Redlock lease" + s;
+      case REDLOCK_COUNTERS -> "Redlock counter" + s;
+      case REDLOCK_EPOCH -> "Redlock epoch" + s;
+      case OTHER -> "other" + s;
     };
   }
 
