@@ -174,8 +174,16 @@
         <version>${spring-boot.version}</version>
         <executions>
           <execution>
+            <id>ahead-of-time</id>
             <goals>
               <goal>process-aot</goal>
+            </goals>
+            <configuration>
+              <jvmArguments>-Dspring.main.banner-mode=off -Dlogging.level.root=warn</jvmArguments>
+            </configuration>
+          </execution>
+          <execution>
+            <goals>
               <goal>repackage</goal>
             </goals>
           </execution>
