@@ -85,15 +85,9 @@ final class ClusterField implements Field {
             .filter(node -> Console.text(node, "INFO", "replication").contains("role:slave"))
             .toList();
     RedisServerProcess heir = replicas.get(random.nextInt(replicas.size()));
-    Console.command(heir, "CLUSTER", "FAILOVER");
-    try {
-      Field.await(
-          "a replica to take over",
-          () -> Console.text(heir, "INFO", "replication").contains("role:master"));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new SoakException("interrupted", e);
-    }
+    Field.insist(
+        () -> Console.command(heir, "CLUSTER", "FAILOVER"),
+        () -> Console.text(heir, "INFO", "replication").contains("role:master"));
     cluster.awaitStable();
   }
 

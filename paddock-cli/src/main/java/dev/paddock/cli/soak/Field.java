@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 interface Field extends AutoCloseable {
   long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(90);
 
+  /** Twice the time after which Sentinels and clusters give a failover up. */
+  long FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   /**
    * Starts servers.
    *
@@ -84,6 +87,28 @@ interface Field extends AutoCloseable {
         throw new SoakException("waited in vain for " + what);
       }
       TimeUnit.MILLISECONDS.sleep(50);
+    }
+  }
+
+  /** Asks for a failover until it has happened: servers accept one, and may give it up unsaid. */
+  static void insist(Runnable ask, BooleanSupplier happened) {
+    long[] nextNanos = {System.nanoTime()};
+    try {
+      await(
+          "a replica to take over",
+          () -> {
+            if (happened.getAsBoolean()) {
+              return true;
+            }
+            if (System.nanoTime() - nextNanos[0] >= 0) {
+              ask.run();
+              nextNanos[0] = System.nanoTime() + FAILOVER_NANOS;
+            }
+            return false;
+          });
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SoakException("interrupted", e);
     }
   }
 

@@ -79,8 +79,8 @@ final class SingleField implements Field {
 
   @Override
   public void failOver(SplittableRandom random) {
-    RedisServerProcess old = group.failover();
-    group.awaitNewPrimary(old);
+    int old = group.primary().port();
+    Field.insist(group::failover, () -> group.primary().port() != old);
     group.awaitSync();
   }
 

@@ -324,6 +324,8 @@ final class Soak implements AutoCloseable {
             System.nanoTime(),
             "servers and workers that do as they are told",
             e.toString() + (e.getCause() == null ? "" : ": " + e.getCause())));
+    // Workers are closed in mid-call now, which is no fault of theirs.
+    history.endAt(System.nanoTime());
   }
 
   private List<Long> pids(Field field) {
