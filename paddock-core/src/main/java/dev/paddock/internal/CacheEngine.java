@@ -16,6 +16,7 @@ import dev.paddock.CallOptions;
 import dev.paddock.CodecException;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.KeyFormats;
+import dev.paddock.KeyLoader;
 import dev.paddock.LoadFailedException;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
@@ -220,9 +221,18 @@ final class CacheEngine<K, V> implements Cache<K, V> {
     requireNonNull(loader, "loader");
     checkTags(options);
     Lookup<V> kept = nearValue(key, options);
-    if (kept != null) {
-      return kept.value();
-    }
+    return kept != null ? kept.value() : getFar(key, loader, options);
+  }
+
+  /** As the interface has it, but a near hit makes no loader. */
+  @Override
+  public @Nullable V get(K key, KeyLoader<? super K, ? extends V> loader) {
+    requireNonNull(loader, "loader");
+    Lookup<V> kept = nearValue(key, defaults);
+    return kept != null ? kept.value() : getFar(key, Loader.of(loader), defaults);
+  }
+
+  private @Nullable V getFar(K key, Loader<K, V> loader, CallOptions<K, V> options) {
     StoreKey storeKey = storeKey(key);
     checkRecursion(storeKey);
     BlockingCall<K, V> call =

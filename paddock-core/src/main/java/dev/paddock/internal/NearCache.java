@@ -42,6 +42,7 @@ final class NearCache<K, V> {
   private static final class Near<V> {
     final Lookup<V> answer;
     final StoreKey key;
+    final int stripe;
     final long untilNanos;
     final long stamp;
     final int @Nullable [] tags;
@@ -49,14 +50,12 @@ final class NearCache<K, V> {
     Near(Lookup<V> answer, StoreKey key, long untilNanos, long stamp, int @Nullable [] tagStamps) {
       this.answer = answer;
       this.key = key;
+      this.stripe = stripe(key.hashCode());
       this.untilNanos = untilNanos;
       this.stamp = stamp;
       this.tags = tagStamps;
     }
   }
-
-  /** A near value. */
-  record Hit<V>(Lookup<V> answer, StoreKey key) {}
 
   /**
    * Makes an empty one.
@@ -107,7 +106,7 @@ final class NearCache<K, V> {
   }
 
   private boolean isValid(Near<V> near) {
-    if (near.stamp != stamp(near.key)) {
+    if (near.stamp != stamp(near.stripe)) {
       return false;
     }
     int[] tags = near.tags;
@@ -123,7 +122,11 @@ final class NearCache<K, V> {
 
   /** What is to be kept later has to be stamped before it is asked for. */
   long stamp(StoreKey key) {
-    return ((long) generation.get() << 32) | (keyStripes.get(stripe(key.hashCode())) & 0xffffffffL);
+    return stamp(stripe(key.hashCode()));
+  }
+
+  private long stamp(int stripe) {
+    return ((long) generation.get() << 32) | (keyStripes.get(stripe) & 0xffffffffL);
   }
 
   /** The stamps of tags, to be taken before the value is judged by their barriers. */

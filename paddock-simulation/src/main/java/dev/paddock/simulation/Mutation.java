@@ -302,7 +302,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "what is kept near stays although the key was changed",
             ENGINE + "NearCache.java",
             Worlds.TAGS,
-            "if (near.stamp != stamp(near.key)) {",
+            "if (near.stamp != stamp(near.stripe)) {",
             "if (false) {"));
   }
 }
