@@ -169,7 +169,7 @@ final class LoadCheck {
         "loads",
         "key " + load.key + " was loaded without a lease by worker " + load.worker,
         load.begun,
-        "a lost lease, a failure of the store, or a value that may not be stored, told within 5 s",
+        "a degraded load, a failure of the store, or a value that may not be stored, told within 5 s",
         "none was told");
   }
 

@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -53,9 +52,6 @@ final class Stampede {
   private final AtomicLong loads = new AtomicLong();
   private final AtomicLong lastUnprotected = new AtomicLong(System.nanoTime() - UNPROTECTED_NANOS);
 
-  /** Of each key: whether the last grant was of the load beside a holder. */
-  private final AtomicIntegerArray beside = new AtomicIntegerArray(Terms.KEYS);
-
   private final ReentrantLock rowsLock = new ReentrantLock();
   private List<long[]> rows = new ArrayList<>();
 
@@ -83,8 +79,8 @@ final class Stampede {
     }
     // The key as it is stored, behind the name of the cache.
     int key = Integer.parseInt(event.key().substring(event.key().indexOf(':') + 1));
-    if (event instanceof CacheEvent.LeaseGranted granted) {
-      beside.set(key, granted.degraded() ? 1 : 0);
+    if (event instanceof CacheEvent.LeaseGranted granted && granted.degraded()) {
+      sayUnprotected(now, "degraded load");
     } else if (event instanceof CacheEvent.OutageServed) {
       said.accept(new Said.OutageServed(key, now));
     } else if (event instanceof CacheEvent.LeaseLost) {
@@ -106,8 +102,8 @@ final class Stampede {
   private long load(int key, LoadContext<Integer, Long> context, SplittableRandom random)
       throws IOException, InterruptedException {
     long load = loads.incrementAndGet();
-    boolean leased = context.isLeased() && beside.get(key) == 0;
-    counts.add(leased ? "loads.leased" : context.isLeased() ? "loads.beside" : "loads.unleased");
+    boolean leased = context.isLeased();
+    counts.add(leased ? "loads.leased" : "loads.unleased");
     said.accept(new Said.LoadBegan(key, load, System.nanoTime(), leased));
     boolean failed = true;
     try {
