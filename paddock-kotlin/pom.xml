@@ -11,6 +11,8 @@
   <description>The examples of the page on Kotlin, compiled and run; not published.</description>
 
   <properties>
+    <!-- It would outlive the build. -->
+    <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <skipITs>false</skipITs>
     <!-- Spring Boot's versions count here, as in an application. -->
     <enforcer.skip>true</enforcer.skip>
