@@ -458,6 +458,10 @@ final class SpringCacheIT {
           other.afterPropertiesSet();
           requireNonNull(other.getCache("posts")).put(1L, "by RedisCacheManager");
           requireNonNull(other.getCache("posts")).put(2L, null);
+          // Spring Data Redis 4 returns from put before the server has the value.
+          await()
+              .atMost(Duration.ofSeconds(30))
+              .until(() -> redis().console().text("EXISTS", "posts:1", "posts:2").equals("2"));
           Posts posts = context.getBean(Posts.class);
           assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
           assertThat(posts.find(2)).isEqualTo(new Post(2, "title 2"));
