@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
 import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
@@ -154,7 +155,7 @@ final class SpringCache implements Cache {
       ValueWrapper found = get(key);
       return found != null
           ? CompletableFuture.completedFuture((T) found.get())
-          : SubscriberContexts.subscribed().thenCompose(any -> valueLoader.get());
+          : SubscriberContexts.subscribed().thenCompose(any -> started(valueLoader));
     }
     CompletableFuture<T> result = new CompletableFuture<>();
     var unused =
@@ -174,7 +175,7 @@ final class SpringCache implements Cache {
   private <T> void load(
       Object key, Supplier<CompletableFuture<T>> valueLoader, CompletableFuture<T> result) {
     CompletableFuture<Object> loaded =
-        cache.getAsync(key, Loader.async(k -> (CompletableFuture<Object>) valueLoader.get()));
+        cache.getAsync(key, Loader.async(k -> (CompletableFuture<Object>) started(valueLoader)));
     // Completed by hand, because a dependent stage would wrap the failure.
     var unused =
         loaded.whenComplete(
@@ -194,6 +195,15 @@ final class SpringCache implements Cache {
                 loaded.cancel(false);
               }
             });
+  }
+
+  /** Spring wraps what a method throws, and unwraps it only where it is thrown at the call. */
+  private static <T> CompletableFuture<T> started(Supplier<CompletableFuture<T>> valueLoader) {
+    try {
+      return valueLoader.get();
+    } catch (ThrowableWrapper e) {
+      return CompletableFuture.failedFuture(e.getOriginal());
+    }
   }
 
   private static Throwable unwrapped(Throwable failure) {

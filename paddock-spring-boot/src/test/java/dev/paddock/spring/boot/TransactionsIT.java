@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.testkit.RedisServerProcess;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
@@ -17,6 +19,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
@@ -30,6 +34,8 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** Caches inside transactions, on a real server and a database in memory. */
 final class TransactionsIT {
@@ -57,6 +63,21 @@ final class TransactionsIT {
     @Transactional
     public @Nullable Integer balanceInOwnTransaction(long id) {
       return balance(id);
+    }
+
+    @Cacheable("futures")
+    public CompletableFuture<Integer> refusedFuture(long id) {
+      throw new IllegalArgumentException("no account " + id);
+    }
+
+    @Cacheable("monos")
+    public Mono<Integer> refusedMono(long id) {
+      throw new IllegalArgumentException("no account " + id);
+    }
+
+    @Cacheable("fluxes")
+    public Flux<Integer> refusedFlux(long id) {
+      throw new IllegalArgumentException("no account " + id);
     }
 
     @CacheEvict(cacheNames = "balances", key = "#p0")
@@ -163,6 +184,31 @@ final class TransactionsIT {
                   });
           assertThat(cache(context).get(1L)).isNull();
           assertThat(accounts(context).balance(1)).isEqualTo(100);
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      ints = {TransactionDefinition.PROPAGATION_REQUIRED, TransactionDefinition.PROPAGATION_NEVER})
+  void exception_thrownBeforeThereIsAFutureOrPublisher_isItsFailure(int propagation) {
+    run(
+        context -> {
+          Accounts accounts = accounts(context);
+          TransactionTemplate around = transaction(context);
+          around.setPropagationBehavior(propagation);
+          around.executeWithoutResult(
+              status ->
+                  assertThat(
+                          List.<CompletableFuture<?>>of(
+                              accounts.refusedFuture(3),
+                              accounts.refusedMono(3).toFuture(),
+                              accounts.refusedFlux(3).next().toFuture()))
+                      .allSatisfy(
+                          answer ->
+                              assertThatThrownBy(answer::join)
+                                  .cause()
+                                  .isExactlyInstanceOf(IllegalArgumentException.class)
+                                  .hasMessage("no account 3")));
         });
   }
 
