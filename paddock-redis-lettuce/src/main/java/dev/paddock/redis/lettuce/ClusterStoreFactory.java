@@ -43,6 +43,7 @@ final class ClusterStoreFactory implements StoreFactory {
   private static final Duration NODE_TIMEOUT_MIN = Duration.ofSeconds(1);
 
   private final @Nullable RedisClusterClient applicationClient;
+  private final ClientTemplate template;
   private final List<RedisURI> seeds;
 
   /**
@@ -52,7 +53,15 @@ final class ClusterStoreFactory implements StoreFactory {
    * @param seeds copies that nobody else changes; not used with an application's client
    */
   ClusterStoreFactory(@Nullable RedisClusterClient applicationClient, List<RedisURI> seeds) {
+    this(applicationClient, ClientTemplate.PLAIN, seeds);
+  }
+
+  ClusterStoreFactory(
+      @Nullable RedisClusterClient applicationClient,
+      ClientTemplate template,
+      List<RedisURI> seeds) {
     this.applicationClient = applicationClient;
+    this.template = template;
     this.seeds = seeds;
   }
 
@@ -147,7 +156,7 @@ final class ClusterStoreFactory implements StoreFactory {
         node.compareTo(options.connectTimeout()) < 0 ? node : options.connectTimeout();
     List<RedisURI> targets =
         seeds.stream().map(uri -> RedisUris.copy(uri, timeout)).collect(Collectors.toList());
-    return new OwnedClient(environment, timeout, options, targets);
+    return new OwnedClient(template, environment, timeout, options, targets);
   }
 
   private static StatefulRedisClusterConnection<byte[], byte[]> connect(

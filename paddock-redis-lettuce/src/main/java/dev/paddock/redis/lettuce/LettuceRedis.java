@@ -31,7 +31,8 @@ import java.util.List;
  * <p>While Redis is gone, commands that arrive within one command time-out of the loss wait for the
  * reconnect; later ones fail at once. Reconnecting goes on for ever, at most a second apart; with
  * the application's own client at the pace of its {@code reconnectDelay}, by default up to 30
- * seconds.
+ * seconds, and a server that hangs is not left. {@link LettuceClients} shares threads and options
+ * without that.
  *
  * <p><b>Sentinel.</b> A URI may name Sentinels instead of a server. They are asked for the primary
  * at each connect, in the order of the URI, and a server that says that it is a replica is left

@@ -107,7 +107,8 @@ public final class LettuceRedlock implements LeaseStoreFactory {
 
   /** Begins to connect to all servers, with one client that ends with the last connection. */
   private List<RedlockNode> nodes(Environment environment, StoreOptions options) {
-    OwnedClient owned = new OwnedClient(environment, options.connectTimeout(), options);
+    OwnedClient owned =
+        new OwnedClient(ClientTemplate.PLAIN, environment, options.connectTimeout(), options);
     RedisClient client = owned.client();
     AtomicInteger open = new AtomicInteger(uris.size());
     Runnable onClosed =

@@ -43,6 +43,7 @@ final class LettuceStoreFactory implements StoreFactory {
   private static final long ONE_MILLI_IN_NANOS = 1_000_000;
 
   private final @Nullable RedisClient applicationClient;
+  private final ClientTemplate template;
   private final RedisURI uri;
   private final ReadFrom readFrom;
 
@@ -54,7 +55,16 @@ final class LettuceStoreFactory implements StoreFactory {
    * @param readFrom where values are read
    */
   LettuceStoreFactory(@Nullable RedisClient applicationClient, RedisURI uri, ReadFrom readFrom) {
+    this(applicationClient, ClientTemplate.PLAIN, uri, readFrom);
+  }
+
+  LettuceStoreFactory(
+      @Nullable RedisClient applicationClient,
+      ClientTemplate template,
+      RedisURI uri,
+      ReadFrom readFrom) {
     this.applicationClient = applicationClient;
+    this.template = template;
     this.uri = uri;
     this.readFrom = readFrom;
   }
@@ -80,7 +90,7 @@ final class LettuceStoreFactory implements StoreFactory {
     try {
       transport = transport(environment, options);
     } catch (ClusterFound e) {
-      return new ClusterStoreFactory(null, List.of(uri))
+      return new ClusterStoreFactory(null, template, List.of(uri))
           .open(environment, rest(environment, start, options), putting);
     }
     return open(
@@ -134,7 +144,7 @@ final class LettuceStoreFactory implements StoreFactory {
     Secrets secrets = RedisUris.secrets(target);
     OpenFailures failures = new OpenFailures(target, secrets, options);
     OwnedClient owned =
-        applicationClient == null ? new OwnedClient(environment, step, options) : null;
+        applicationClient == null ? new OwnedClient(template, environment, step, options) : null;
     RedisClient client = owned == null ? applicationClient : owned.client();
     if (client == null) {
       throw new IllegalStateException("no client");

@@ -18,11 +18,11 @@ import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
-import io.lettuce.core.metrics.CommandLatencyRecorder;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.EpollProvider;
 import io.lettuce.core.resource.IOUringProvider;
 import io.lettuce.core.resource.NettyCustomizer;
+import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.concurrent.Future;
@@ -36,7 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A Lettuce client and its threads, started for one store.
+ * A Lettuce client, started for one store from a {@link ClientTemplate}.
  *
  * <p>The choices: reconnect for ever, at most a second apart ({@link ReconnectDelay}); accept
  * commands while disconnected, since {@link Link} lets none through then but those that were on
@@ -49,9 +49,6 @@ import java.util.concurrent.TimeUnit;
  * {@link Topology} has it read at signs of a change, too.
  */
 final class OwnedClient implements NettyCustomizer {
-  /** Two connections are never busier than two threads. */
-  private static final int THREADS = 2;
-
   private static final Duration TOPOLOGY_PERIOD = Duration.ofSeconds(30);
   private static final Duration KEEP_ALIVE_IDLE = Duration.ofSeconds(15);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
@@ -67,6 +64,7 @@ final class OwnedClient implements NettyCustomizer {
   private final Environment environment;
   private final long silenceNanos;
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+  private final NettyCustomizer customizer;
   private final ClientResources resources;
   private final AbstractRedisClient client;
 
@@ -76,8 +74,12 @@ final class OwnedClient implements NettyCustomizer {
    * @param connectTimeout how long connecting to one address may take
    * @param options the store's time-outs
    */
-  OwnedClient(Environment environment, Duration connectTimeout, StoreOptions options) {
-    this(environment, connectTimeout, options, List.of());
+  OwnedClient(
+      ClientTemplate template,
+      Environment environment,
+      Duration connectTimeout,
+      StoreOptions options) {
+    this(template, environment, connectTimeout, options, List.of());
   }
 
   /**
@@ -88,6 +90,7 @@ final class OwnedClient implements NettyCustomizer {
    * @param seeds nodes of a cluster, or empty for another client
    */
   OwnedClient(
+      ClientTemplate template,
       Environment environment,
       Duration connectTimeout,
       StoreOptions options,
@@ -95,32 +98,36 @@ final class OwnedClient implements NettyCustomizer {
     this.environment = environment;
     Duration silence = options.commandTimeout().multipliedBy(SILENT_COMMANDS);
     silenceNanos = (silence.compareTo(SILENCE_MIN) < 0 ? SILENCE_MIN : silence).toNanos();
-    ReconnectDelay delay = new ReconnectDelay(environment);
+    customizer = template.customizer();
     resources =
-        ClientResources.builder()
-            .ioThreadPoolSize(THREADS)
-            .computationThreadPoolSize(THREADS)
-            .commandLatencyRecorder(CommandLatencyRecorder.disabled())
-            .reconnectDelay(delay)
+        template
+            .resources()
+            .reconnectDelay(new ReconnectDelay(environment))
             .nettyCustomizer(this)
             .build();
     if (seeds.isEmpty()) {
       RedisClient one = RedisClient.create(resources);
-      one.setOptions(configured(ClientOptions.builder(), connectTimeout).build());
+      one.setOptions(configured(template.options().mutate(), connectTimeout).build());
       client = one;
     } else {
       RedisClusterClient cluster = RedisClusterClient.create(resources, seeds);
-      ClusterClientOptions.Builder builder = ClusterClientOptions.builder();
-      configured(builder, connectTimeout);
-      cluster.setOptions(
-          builder
-              .topologyRefreshOptions(
-                  ClusterTopologyRefreshOptions.builder()
-                      .enablePeriodicRefresh(TOPOLOGY_PERIOD)
-                      .build())
-              .build());
+      cluster.setOptions(clusterOptions(template.options(), connectTimeout));
       client = cluster;
     }
+  }
+
+  private static ClusterClientOptions clusterOptions(ClientOptions given, Duration connectTimeout) {
+    ClusterClientOptions.Builder builder = ClusterClientOptions.builder(given);
+    configured(builder, connectTimeout);
+    ClusterTopologyRefreshOptions refresh = builder.build().getTopologyRefreshOptions();
+    if (!refresh.isPeriodicRefreshEnabled()) {
+      builder.topologyRefreshOptions(
+          ClusterTopologyRefreshOptions.builder()
+              .dynamicRefreshSources(refresh.useDynamicRefreshSources())
+              .enablePeriodicRefresh(TOPOLOGY_PERIOD)
+              .build());
+    }
+    return builder.build();
   }
 
   private static ClientOptions.Builder configured(
@@ -167,6 +174,12 @@ final class OwnedClient implements NettyCustomizer {
     Future<?> unused = channel.closeFuture().addListener(closed -> channels.remove(channel));
     channel.pipeline().addFirst(new ConnectionGuard(environment, silenceNanos));
     channel.pipeline().addFirst(new FlushConsolidationHandler(WRITTEN_TOGETHER, true));
+    customizer.afterChannelInitialized(channel);
+  }
+
+  @Override
+  public void afterBootstrapInitialized(Bootstrap bootstrap) {
+    customizer.afterBootstrapInitialized(bootstrap);
   }
 
   /** Closes all connections, so that new ones are made, to where the host's name points by then. */

@@ -4,29 +4,19 @@
  */
 package dev.paddock.spring.boot;
 
-import dev.paddock.redis.lettuce.LettuceRedis;
+import dev.paddock.redis.lettuce.LettuceClients;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
-import io.lettuce.core.AbstractRedisClient;
+import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
-import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.StaticCredentialsProvider;
-import io.lettuce.core.cluster.ClusterClientOptions;
-import io.lettuce.core.cluster.RedisClusterClient;
-import io.lettuce.core.event.DefaultEventPublisherOptions;
-import io.lettuce.core.resource.ClientResources;
-import io.lettuce.core.resource.Delay;
 import java.lang.reflect.Field;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.DisposableBean;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -40,66 +30,40 @@ import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * A client of the application's Redis, made the first time that it is needed: with the client
- * resources, options (TLS by SSL bundles is among them), credentials and servers of its connection
- * factory. It is a client of its own because Spring stops the factory's while beans still run, and
- * whenever it pauses a context.
+ * Leads to the application's Redis: with the client resources, options (TLS by SSL bundles is among
+ * them), credentials and servers of its connection factory. The factory's client is not used:
+ * Spring stops it while beans still run, and it stays with a server that hangs.
  */
-final class PaddockConnections implements DisposableBean {
-  private static final Duration RECONNECT_MIN = Duration.ofMillis(10);
-  private static final Duration RECONNECT_MAX = Duration.ofSeconds(1);
-
+final class PaddockConnections {
   private final Supplier<@Nullable RedisConnectionFactory> factories;
-  private final ReentrantLock lock = new ReentrantLock();
-  private @Nullable AbstractRedisClient client;
-  private @Nullable RedisURI uri;
-  private @Nullable ReadFrom readFrom;
 
   PaddockConnections(Supplier<@Nullable RedisConnectionFactory> factories) {
     this.factories = factories;
   }
 
   StoreFactory store() {
-    AbstractRedisClient opened = open();
-    if (opened instanceof RedisClusterClient cluster) {
-      return LettuceRedis.using(cluster);
-    }
-    return LettuceRedis.using(
-        (RedisClient) opened, address(), readFrom == null ? ReadFrom.UPSTREAM : readFrom);
+    LettuceConnectionFactory factory = factory();
+    LettuceClientConfiguration configuration = factory.getClientConfiguration();
+    return factory.isClusterAware()
+        ? clients(configuration).connect(nodes(factory, configuration))
+        : clients(configuration)
+            .connect(
+                address(factory, configuration),
+                configuration.getReadFrom().orElse(ReadFrom.UPSTREAM));
   }
 
   LeaseStoreFactory leases() {
-    AbstractRedisClient opened = open();
-    return opened instanceof RedisClusterClient cluster
-        ? LettuceRedis.leasesUsing(cluster)
-        : LettuceRedis.leasesUsing((RedisClient) opened, address());
-  }
-
-  private RedisURI address() {
-    RedisURI known = uri;
-    if (known == null) {
-      throw new IllegalStateException("there is no client yet");
-    }
-    return known;
-  }
-
-  private AbstractRedisClient open() {
-    lock.lock();
-    try {
-      AbstractRedisClient open = client;
-      if (open == null) {
-        open = create(factory());
-        client = open;
-      }
-      return open;
-    } finally {
-      lock.unlock();
-    }
+    LettuceConnectionFactory factory = factory();
+    LettuceClientConfiguration configuration = factory.getClientConfiguration();
+    return factory.isClusterAware()
+        ? clients(configuration).leases(nodes(factory, configuration))
+        : clients(configuration).leases(address(factory, configuration));
   }
 
   private LettuceConnectionFactory factory() {
     RedisConnectionFactory found = factories.get();
     if (found instanceof LettuceConnectionFactory lettuce) {
+      refuseUnsupported(lettuce);
       return lettuce;
     }
     throw new IllegalStateException(
@@ -112,69 +76,33 @@ final class PaddockConnections implements DisposableBean {
                 + " dev.paddock.spi.StoreFactory");
   }
 
-  private AbstractRedisClient create(LettuceConnectionFactory factory) {
-    refuseUnsupported(factory);
-    LettuceClientConfiguration configuration = factory.getClientConfiguration();
-    RedisClusterConfiguration clusterConfiguration = factory.getClusterConfiguration();
-    if (clusterConfiguration != null && factory.isClusterAware()) {
-      List<RedisURI> nodes = new ArrayList<>();
-      for (RedisNode node : clusterConfiguration.getClusterNodes()) {
-        Integer port = node.getPort();
-        RedisURI each =
-            uri(
-                Objects.requireNonNull(node.getHost(), "host of a cluster's node"),
-                port == null ? RedisURI.DEFAULT_REDIS_PORT : port);
-        settings(each, factory, configuration);
-        credentials(
-            each,
-            configuration,
-            clusterConfiguration,
-            clusterConfiguration.getUsername(),
-            clusterConfiguration.getPassword());
-        nodes.add(each);
-      }
-      RedisClusterClient cluster = RedisClusterClient.create(resources(configuration), nodes);
-      configuration
-          .getClientOptions()
-          .ifPresent(
-              options ->
-                  cluster.setOptions(
-                      options instanceof ClusterClientOptions known
-                          ? known
-                          : ClusterClientOptions.builder(options).build()));
-      return cluster;
+  private static LettuceClients clients(LettuceClientConfiguration configuration) {
+    return LettuceClients.with(
+        configuration.getClientResources().orElse(null),
+        configuration.getClientOptions().orElseGet(ClientOptions::create));
+  }
+
+  private static List<RedisURI> nodes(
+      LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
+    RedisClusterConfiguration clusterConfiguration =
+        Objects.requireNonNull(factory.getClusterConfiguration());
+    List<RedisURI> nodes = new ArrayList<>();
+    for (RedisNode node : clusterConfiguration.getClusterNodes()) {
+      Integer port = node.getPort();
+      RedisURI each =
+          uri(
+              Objects.requireNonNull(node.getHost(), "host of a cluster's node"),
+              port == null ? RedisURI.DEFAULT_REDIS_PORT : port);
+      settings(each, factory, configuration);
+      credentials(
+          each,
+          configuration,
+          clusterConfiguration,
+          clusterConfiguration.getUsername(),
+          clusterConfiguration.getPassword());
+      nodes.add(each);
     }
-    uri = address(factory, configuration);
-    readFrom = configuration.getReadFrom().orElse(null);
-    RedisClient single = RedisClient.create(resources(configuration));
-    configuration.getClientOptions().ifPresent(single::setOptions);
-    return single;
-  }
-
-  /**
-   * The application's resources, but for the pauses between attempts to reconnect: Lettuce's grow
-   * to half a minute, in which a Redis that is back would protect nobody.
-   */
-  private static ClientResources resources(LettuceClientConfiguration configuration) {
-    return configuration
-        .getClientResources()
-        .map(PaddockConnections::borrowing)
-        .orElseGet(ClientResources::builder)
-        .reconnectDelay(
-            Delay.decorrelatedJitter(
-                RECONNECT_MIN, RECONNECT_MAX, RECONNECT_MIN.toMillis(), TimeUnit.MILLISECONDS))
-        .build();
-  }
-
-  /** What is set anew counts as shared, and is left running when the copy is shut down. */
-  private static ClientResources.Builder borrowing(ClientResources theirs) {
-    return theirs
-        .mutate()
-        .eventLoopGroupProvider(theirs.eventLoopGroupProvider())
-        .eventExecutorGroup(theirs.eventExecutorGroup())
-        .timer(theirs.timer())
-        .commandLatencyRecorder(theirs.commandLatencyRecorder())
-        .commandLatencyPublisherOptions(DefaultEventPublisherOptions.disabled());
+    return nodes;
   }
 
   private static RedisURI address(
@@ -260,16 +188,6 @@ final class PaddockConnections implements DisposableBean {
                 + " spring.data.redis.host, use Sentinels, or define a bean of type"
                 + " dev.paddock.spi.StoreFactory");
       }
-    }
-  }
-
-  @Override
-  public void destroy() {
-    AbstractRedisClient open = client;
-    if (open != null) {
-      // Connections are closed by then; resources that are the application's stay open.
-      open.shutdown(Duration.ZERO, Duration.ofSeconds(2));
-      var unused = open.getResources().shutdown(0, 2, TimeUnit.SECONDS);
     }
   }
 }

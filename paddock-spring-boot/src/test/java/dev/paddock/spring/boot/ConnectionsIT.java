@@ -21,11 +21,16 @@ import dev.paddock.testkit.SentinelGroup;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.DefaultClientResources;
 import io.lettuce.core.resource.Delay;
+import io.lettuce.core.resource.NettyCustomizer;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +54,15 @@ final class ConnectionsIT {
         context.getBean(LeaseLock.class).tryAcquire("job", LeaseOptions.defaults()).orElseThrow()) {
       assertThat(lease.isValid()).isTrue();
     }
+  }
+
+  /** Waits less than the minute that Lettuce gives a silent node by default. */
+  private static void awaitPut(AssertableApplicationContext context) {
+    Cache cache = requireNonNull(context.getBean(CacheManager.class).getCache("posts"));
+    await()
+        .atMost(Duration.ofSeconds(55))
+        .ignoreException(StoreException.class)
+        .untilAsserted(() -> cache.put("k", "back"));
   }
 
   @Test
@@ -88,15 +102,27 @@ final class ConnectionsIT {
                             .getClientResources())
                     .contains(context.getBean(ClientResources.class));
               });
-      assertThat(redis.console().text("CLIENT", "LIST").lines())
-          .hasSameSizeAs(before.lines().toList());
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(
+              () ->
+                  assertThat(redis.console().text("CLIENT", "LIST").lines())
+                      .hasSameSizeAs(before.lines().toList()));
     }
   }
 
   @Test
   void resources_withLongPausesBetweenReconnects_delayNoCacheAndAreLeftRunning() {
+    List<Channel> channels = new CopyOnWriteArrayList<>();
     DefaultClientResources slow =
         DefaultClientResources.builder()
+            .nettyCustomizer(
+                new NettyCustomizer() {
+                  @Override
+                  public void afterChannelInitialized(Channel channel) {
+                    channels.add(channel);
+                  }
+                })
             .reconnectDelay(Delay.constant(Duration.ofHours(1)))
             .build();
     try (RedisServerProcess redis = RedisServerProcess.start()) {
@@ -105,22 +131,19 @@ final class ConnectionsIT {
           .run(
               context -> {
                 works(context);
-                Cache cache = requireNonNull(context.getBean(CacheManager.class).getCache("posts"));
                 redis.restart();
-                await()
-                    .atMost(Duration.ofSeconds(30))
-                    .ignoreException(StoreException.class)
-                    .untilAsserted(() -> cache.put("k", "back"));
+                awaitPut(context);
                 assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
               });
       assertThat(slow.eventExecutorGroup().isShuttingDown()).isFalse();
+      assertThat(channels).isNotEmpty().noneMatch(channel -> channel.eventLoop().isShuttingDown());
     } finally {
       var unused = slow.shutdown();
     }
   }
 
   @Test
-  void sentinels_areAskedForThePrimary() {
+  void sentinels_areAskedForThePrimary_andAgainWhenItHangs() {
     try (SentinelGroup group = SentinelGroup.start()) {
       Contexts.runner()
           .withPropertyValues(
@@ -130,12 +153,18 @@ final class ConnectionsIT {
               context -> {
                 works(context);
                 assertThat(group.primary().console().command("EXISTS", "posts:k")).isEqualTo(1L);
+                group.awaitSync();
+                RedisServerProcess hanging = group.primary();
+                hanging.pause();
+                RedisServerProcess next = group.awaitNewPrimary(hanging);
+                awaitPut(context);
+                assertThat(next.console().text("GET", "posts:k")).contains("back");
               });
     }
   }
 
   @Test
-  void cluster_isUsedByItsNodes() {
+  void cluster_isUsedByItsNodes_andAMasterThatHangsIsLeft() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       String nodes =
           cluster.nodes().stream()
@@ -143,7 +172,17 @@ final class ConnectionsIT {
               .collect(Collectors.joining(","));
       Contexts.runner()
           .withPropertyValues("spring.data.redis.cluster.nodes=" + nodes)
-          .run(ConnectionsIT::works);
+          .run(
+              context -> {
+                works(context);
+                byte[] key = "posts:k".getBytes(StandardCharsets.UTF_8);
+                RedisServerProcess hanging = cluster.masterOf(key);
+                hanging.pause();
+                awaitPut(context);
+                hanging.kill();
+                assertThat(cluster.awaitMaster(key).console().text("GET", "posts:k"))
+                    .contains("back");
+              });
     }
   }
 
