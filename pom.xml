@@ -87,6 +87,8 @@
 
     <!-- Extra arguments of the test JVMs; a profile or a module adds to them. -->
     <test.jvm.args/>
+    <!-- Integration tests end before the optimizing compiler has earned what it costs. -->
+    <it.compiler.args>-XX:TieredStopAtLevel=1</it.compiler.args>
   </properties>
 
   <dependencyManagement>
@@ -356,7 +358,7 @@
           <version>3.6.1</version>
           <configuration>
             <useModulePath>false</useModulePath>
-            <argLine>-ea ${test.jvm.args}</argLine>
+            <argLine>-ea ${it.compiler.args} ${test.jvm.args}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -514,6 +516,8 @@
         <!-- Warnings are held against one version, that of the Java 17 build; errors against both. -->
         <errorprone.extra>-XepDisableAllWarnings</errorprone.extra>
         <test.jvm.args>-XX:+EnableDynamicAgentLoading</test.jvm.args>
+        <!-- One pass meets the reorderings of optimized code. -->
+        <it.compiler.args/>
       </properties>
     </profile>
     <!-- Bug checks; -Dchecks=off leaves them out for a quick local build. -->
