@@ -14,6 +14,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +28,8 @@ import java.util.concurrent.TimeUnit;
  * <p><em>Up</em> is from the client to the server, <em>down</em> is back. A setting counts at once,
  * for connections that are open and for later ones; of bytes on their way a delay is that of the
  * moment they arrived. Bytes that were swallowed are gone, so what follows them on that connection
- * makes no sense to the receiver: after a black hole, {@link #cut()} or {@link #reset()}.
+ * makes no sense to the receiver: after a black hole, {@link #healByCut()} or {@link
+ * #healByReset()}.
  *
  * <p>It works on real time, with two threads for each direction of a connection. Thread-safe.
  *
@@ -40,8 +42,7 @@ public final class FaultProxy implements AutoCloseable {
   private final ServerSocket listener;
   private final InetSocketAddress target;
   private final Set<Link> links = ConcurrentHashMap.newKeySet();
-  private final Direction up = new Direction();
-  private final Direction down = new Direction();
+  private volatile Faults faults = new Faults();
   private volatile boolean refusing;
   private volatile boolean closed;
 
@@ -49,6 +50,13 @@ public final class FaultProxy implements AutoCloseable {
   private static final class Direction {
     volatile long delayNanos;
     volatile boolean blackHole;
+  }
+
+  /** The settings that a connection follows from its begin to its end. */
+  private static final class Faults {
+    final Direction up = new Direction();
+    final Direction down = new Direction();
+    volatile boolean retired;
   }
 
   /** Bytes and when they may go on; no bytes for the end. */
@@ -110,7 +118,7 @@ public final class FaultProxy implements AutoCloseable {
    * @param delay how long; zero for no delay
    */
   public void delayUp(Duration delay) {
-    up.delayNanos = delay.toNanos();
+    faults.up.delayNanos = delay.toNanos();
   }
 
   /**
@@ -119,7 +127,7 @@ public final class FaultProxy implements AutoCloseable {
    * @param delay how long; zero for no delay
    */
   public void delayDown(Duration delay) {
-    down.delayNanos = delay.toNanos();
+    faults.down.delayNanos = delay.toNanos();
   }
 
   /**
@@ -128,7 +136,7 @@ public final class FaultProxy implements AutoCloseable {
    * @param on whether it does
    */
   public void blackHoleUp(boolean on) {
-    up.blackHole = on;
+    faults.up.blackHole = on;
   }
 
   /**
@@ -137,7 +145,7 @@ public final class FaultProxy implements AutoCloseable {
    * @param on whether it does
    */
   public void blackHoleDown(boolean on) {
-    down.blackHole = on;
+    faults.down.blackHole = on;
   }
 
   /**
@@ -151,21 +159,47 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Resets all open connections (RST). */
   public void reset() {
-    links.forEach(link -> link.end(true));
+    open().forEach(link -> link.end(true));
   }
 
   /** Ends all open connections in order (FIN). What was on its way is lost. */
   public void cut() {
-    links.forEach(link -> link.end(false));
+    open().forEach(link -> link.end(false));
+  }
+
+  /** A copy: a client that is back at once must not be hit twice. */
+  private List<Link> open() {
+    return List.copyOf(links);
   }
 
   /** Lifts every fault that has been set; open connections stay. */
   public void heal() {
     refusing = false;
-    for (Direction direction : Arrays.asList(up, down)) {
+    for (Direction direction : Arrays.asList(faults.up, faults.down)) {
       direction.delayNanos = 0;
       direction.blackHole = false;
     }
+  }
+
+  /**
+   * Resets all open connections, and lifts every fault for new ones only. With {@link #heal()} and
+   * then {@link #reset()}, what was to be swallowed may pass between the two.
+   */
+  public void healByReset() {
+    retire(true);
+  }
+
+  /** As {@link #healByReset()}, but ends the connections in order (FIN). */
+  public void healByCut() {
+    retire(false);
+  }
+
+  private void retire(boolean abruptly) {
+    Faults old = faults;
+    faults = new Faults();
+    refusing = false;
+    old.retired = true;
+    links.stream().filter(link -> link.followed.retired).forEach(link -> link.end(abruptly));
   }
 
   /**
@@ -218,17 +252,18 @@ public final class FaultProxy implements AutoCloseable {
     Link link = new Link(client, server);
     links.add(link);
     // Whoever comes second, closing or adding, sees the other.
-    if (closed) {
+    if (closed || link.followed.retired) {
       link.end(false);
       return;
     }
-    link.pump("up", client, server, up);
-    link.pump("down", server, client, down);
+    link.pump("up", client, server, link.followed.up);
+    link.pump("down", server, client, link.followed.down);
   }
 
   private final class Link {
     private final Socket client;
     private final Socket server;
+    private final Faults followed = faults;
 
     Link(Socket client, Socket server) {
       this.client = client;

@@ -52,9 +52,7 @@ final class Links implements AutoCloseable {
 
   /** What was swallowed is missing, so what would follow it makes no sense. */
   void healAndReconnect() {
-    all().forEach(FaultProxy::cut);
-    heal();
-    all().forEach(FaultProxy::cut);
+    all().forEach(FaultProxy::healByCut);
   }
 
   @Override

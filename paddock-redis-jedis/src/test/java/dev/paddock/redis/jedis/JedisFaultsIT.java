@@ -127,11 +127,11 @@ final class JedisFaultsIT {
 
   @Test
   void requestLost_withItsConnection_isSentAgain() throws Exception {
+    assertThat(get(transport.get(K))).isNull();
     proxy.blackHoleUp(true);
     CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
     assertThat(counter()).isEqualTo("0");
-    proxy.heal();
-    proxy.reset();
+    proxy.healByReset();
 
     assertThat(text(get(reply).get(0))).isEqualTo("1");
     assertThat(counter()).isEqualTo("1");
@@ -145,8 +145,7 @@ final class JedisFaultsIT {
     CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
     until(() -> counter().equals("1"));
     assertThat(reply).isNotDone();
-    proxy.heal();
-    proxy.cut();
+    proxy.healByCut();
 
     // Which is why every script must bear being executed twice.
     assertThat(text(get(reply).get(0))).isEqualTo("2");

@@ -87,8 +87,7 @@ final class LettuceFaultsIT {
     CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
     CompletableFuture<byte[]> read = transport.get(K).toCompletableFuture();
     assertThat(counter()).isEqualTo("0");
-    proxy.heal();
-    proxy.reset();
+    proxy.healByReset();
 
     assertThat(text(get(reply).get(0))).isEqualTo("1");
     assertThat(text(get(read))).isEqualTo("1");
@@ -101,8 +100,7 @@ final class LettuceFaultsIT {
     CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
     until(() -> counter().equals("1"));
     assertThat(reply).isNotDone();
-    proxy.heal();
-    proxy.cut();
+    proxy.healByCut();
 
     // Which is why every script must bear being executed twice.
     assertThat(text(get(reply).get(0))).isEqualTo("2");
@@ -115,8 +113,7 @@ final class LettuceFaultsIT {
     until(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
     assertThat(read).isNotDone();
     assertThat(transport.link().open()).isEqualTo(1);
-    proxy.heal();
-    proxy.reset();
+    proxy.healByReset();
 
     assertThat(get(read)).isNull();
     assertThat(transport.link().open()).isZero();
@@ -135,8 +132,7 @@ final class LettuceFaultsIT {
         });
     assertThat(first).isNotDone();
     // The next connection's handshake went into the hole, too.
-    proxy.heal();
-    proxy.reset();
+    proxy.healByReset();
 
     assertThat(get(first)).isNull();
     until(() -> works(transport.get(K)));
@@ -166,6 +162,7 @@ final class LettuceFaultsIT {
     assertThat(get(transport.get(K))).isNull();
     server.kill();
     try {
+      until(() -> !transport.link().isUp());
       until(
           () ->
               failsUnsent(transport.get(K))
