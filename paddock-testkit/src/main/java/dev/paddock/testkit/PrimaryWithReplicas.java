@@ -90,6 +90,11 @@ public final class PrimaryWithReplicas implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
+    // After a full sync the primary may hold its stream back for a second, though all say "online".
+    // A message is replicated and leaves no key: who has it gets the stream.
+    try (RedisCommands commands = primary().connect()) {
+      commands.command("PUBLISH", "paddock-testkit", "sync");
+    }
     long offset = ReplicationInfo.of(primary()).offset();
     for (RedisServerProcess replica : replicas()) {
       ReplicationInfo.awaitUntil(
