@@ -10,6 +10,11 @@
   <artifactId>paddock-testkit</artifactId>
   <description>For tests: the in-memory store, virtual time, fault injection, conformance suites, real-server helpers.</description>
 
+  <properties>
+    <!-- Nearly all modules wait for this one, so nothing else runs beside its tests. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.paddock</groupId>
