@@ -14,6 +14,7 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.search.MeterNotFoundException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +79,10 @@ final class PaddockMetricsIT {
   }
 
   private static void await(Runnable assertion) {
-    Awaitility.await().atMost(Duration.ofSeconds(60)).untilAsserted(assertion::run);
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .ignoreException(MeterNotFoundException.class)
+        .untilAsserted(assertion::run);
   }
 
   @Test

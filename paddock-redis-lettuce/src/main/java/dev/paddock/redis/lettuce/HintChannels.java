@@ -501,6 +501,15 @@ final class HintChannels {
     }
   }
 
+  boolean isUp() {
+    lock.lock();
+    try {
+      return state == State.UP;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** How many channels are subscribed or on their way. */
   int size() {
     return topics.size();

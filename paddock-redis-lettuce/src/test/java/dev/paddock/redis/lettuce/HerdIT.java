@@ -44,6 +44,10 @@ final class HerdIT {
    * @return how many loads there were
    */
   static int herd(String uri, String prefix) throws Exception {
+    return herd(uri, prefix, () -> {});
+  }
+
+  static int herd(String uri, String prefix, Runnable whileLoading) throws Exception {
     AtomicInteger loads = new AtomicInteger();
     CountDownLatch contended = new CountDownLatch(MEMBERS - 1);
     ConcurrentLinkedQueue<CacheEvent> failures = new ConcurrentLinkedQueue<>();
@@ -82,6 +86,7 @@ final class HerdIT {
                           key -> {
                             loads.incrementAndGet();
                             assertThat(contended.await(60, TimeUnit.SECONDS)).isTrue();
+                            whileLoading.run();
                             return "loaded";
                           })));
         }

@@ -332,7 +332,7 @@ final class HintChannelsIT {
     assertThat(get(closed.ready())).isTrue();
     proxy.refuse(true);
     proxy.reset();
-    until(() -> subscribers(CHANNEL) == 0);
+    until(() -> subscribers(CHANNEL) == 0 && !transport.hints().isUp());
     closed.close();
     for (int i = 0; i < 1000; i++) {
       gone.add(transport.subscribe(bytes("gone" + i), message -> {}));
@@ -344,8 +344,7 @@ final class HintChannelsIT {
     until(() -> subscribers(CHANNEL) == 1);
     until(() -> subscribedChannels() == 1);
     kept.close();
-    until(() -> subscribedChannels() == 0);
-    assertThat(transport.hints().size()).isZero();
+    until(() -> subscribedChannels() == 0 && transport.hints().size() == 0);
   }
 
   @Test

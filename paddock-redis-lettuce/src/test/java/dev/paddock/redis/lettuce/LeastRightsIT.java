@@ -88,10 +88,14 @@ final class LeastRightsIT {
       operations(uri);
       server.console().command("ACL", "LOG", "RESET");
 
-      assertThat(HerdIT.herd(uri, LeastRights.PREFIX)).isEqualTo(1);
+      Runnable untilHintsAreRefused =
+          () ->
+              Transports.until(
+                  () ->
+                      LeastRights.refused(server).stream()
+                          .anyMatch(entry -> entry.contains("subscribe")));
 
-      // They did ask for hints, and were refused.
-      assertThat(LeastRights.refused(server)).anyMatch(entry -> entry.contains("subscribe"));
+      assertThat(HerdIT.herd(uri, LeastRights.PREFIX, untilHintsAreRefused)).isEqualTo(1);
     }
   }
 

@@ -387,6 +387,7 @@ final class LettuceOpenIT {
         open(LettuceRedis.connect(as("leaver", PASSWORD)), environment, Transports.IMPATIENT);
     assertThat(get(transport.get(KEY[0]))).isNull();
     admin.command("ACL", "DELUSER", "leaver");
+    until(() -> !transport.link().isUp());
     until(
         () -> {
           Throwable thrown = failure(transport.get(KEY[0]));

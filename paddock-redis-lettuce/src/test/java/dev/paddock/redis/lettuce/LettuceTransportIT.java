@@ -196,13 +196,18 @@ final class LettuceTransportIT {
     Set<Thread> before = threads();
     LettuceTransport transport = open(server.uri(), environment);
     CompletableFuture<Thread> closed = new CompletableFuture<>();
-    transport
-        .eval(bytes("local i = 0 while i < 1000000 do i = i + 1 end return {}"), NONE, NONE)
-        .whenComplete(
-            (reply, failed) -> {
-              transport.close();
-              closed.complete(Thread.currentThread());
-            });
+    server.pause();
+    try {
+      transport
+          .eval(bytes("return {}"), NONE, NONE)
+          .whenComplete(
+              (reply, failed) -> {
+                transport.close();
+                closed.complete(Thread.currentThread());
+              });
+    } finally {
+      server.resume();
+    }
 
     assertThat(get(closed).getName()).contains("lettuce");
     until(() -> lettuceThreads(before).isEmpty());

@@ -52,7 +52,7 @@ final class NearCacheIT {
         .build();
   }
 
-  /** Reads until the value is kept near, which it is not before messages are sure to come. */
+  /** Reads until the value is kept near. */
   private void awaitNear(Cache<String, String> cache, String key, String value) {
     Awaitility.await()
         .atMost(PATIENCE)
@@ -118,6 +118,13 @@ final class NearCacheIT {
         StatefulRedisConnection<String, String> connection = client.connect();
         Paddock here = connect(server.uri(), nearHits)) {
       Cache<String, String> near = cache(here);
+      // The begin of the subscription empties the near cache: that must be over.
+      near.put("probe", "1");
+      awaitNear(near, "probe", "1");
+      try (Paddock other = connect(server.uri(), new AtomicInteger())) {
+        cache(other).put("probe", "2");
+      }
+      awaitValue(near, "probe", "2");
       near.put("k", "v1");
       awaitNear(near, "k", "v1");
 

@@ -321,12 +321,15 @@ final class RedlockIT {
     Lease lease = acquire(another);
     assertThat(lock.tryAcquire("job", THREE_SECONDS)).isEmpty();
     assertThat(another.inspect("job").join().verdict()).isEqualTo(Verdict.HELD);
-    assertThat(
+    // The refused attempt may have won a vote, which it gives back without waiting.
+    eventually(
+        () ->
             another.inspect("job").join().nodes().stream()
                 .filter(node -> node.owner() != null)
                 .map(node -> String.valueOf(node.owner()))
-                .distinct())
-        .containsExactly(lease.uniqueId());
+                .distinct()
+                .toList()
+                .equals(List.of(lease.uniqueId())));
     lease.close();
 
     eventually(
