@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 /** Connects, checks the version, and puts a store on the connection. */
 final class LettuceStoreFactory implements StoreFactory {
   private static final long ONE_MILLI_IN_NANOS = 1_000_000;
+  private static final int REPLICA_SHARES = 4;
 
   private final @Nullable RedisClient applicationClient;
   private final ClientTemplate template;
@@ -227,8 +228,12 @@ final class LettuceStoreFactory implements StoreFactory {
     if (readFrom == ReadFrom.UPSTREAM) {
       return;
     }
+    // Lettuce waits so long for a replica that is silent, and then goes on without it.
+    Duration share = options.connectTimeout().dividedBy(REPLICA_SHARES);
+    RedisURI seed =
+        share.compareTo(target.getTimeout()) < 0 ? RedisUris.copy(target, share) : target;
     CompletionStage<StatefulRedisMasterReplicaConnection<byte[], byte[]>> connecting =
-        MasterReplica.connectAsync(client, ByteArrayCodec.INSTANCE, target);
+        MasterReplica.connectAsync(client, ByteArrayCodec.INSTANCE, seed);
     StatefulRedisMasterReplicaConnection<byte[], byte[]> connection =
         connected(connecting, environment, deadline);
     connection.setReadFrom(readFrom);

@@ -150,6 +150,21 @@ final class ReplicaReadsIT {
   }
 
   @Test
+  void replicaThatHangsAtTheStart_keepsNobodyFromThePrimary() {
+    replica().pause();
+    try (Paddock paddock =
+        Paddock.newBuilder()
+            .store(LettuceRedis.connect(primary().uri(), ReadFrom.REPLICA))
+            .build()) {
+      Cache<String, String> cache = paddock.<String, String>cache("c", Codecs.string()).build();
+      cache.put("x", "there");
+      assertThat(cache.getIfPresent("x")).isEqualTo("there");
+    } finally {
+      replica().resume();
+    }
+  }
+
+  @Test
   void replicaThatHangs_isPassedOver_andKeepsABoundedNumberOfCommands() throws Exception {
     LettuceTransport transport = transport();
     replica().pause();
