@@ -6,12 +6,11 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.LeaseEngine;
+import dev.paddock.internal.LeaseConnection;
 import dev.paddock.internal.LeasedWork;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.LeaseStoreProvider;
 import dev.paddock.spi.StoreOptions;
@@ -44,12 +43,14 @@ import org.jspecify.annotations.Nullable;
  * processes compete, each with one attempt at a time.
  */
 public final class LeaseLock implements AutoCloseable {
-  private final LeaseEngine engine;
-  private final LeasedWork runner;
+  private final LeaseConnection connection;
 
-  private LeaseLock(LeaseEngine engine) {
-    this.engine = engine;
-    this.runner = new LeasedWork(engine);
+  private LeaseLock(LeaseConnection connection) {
+    this.connection = connection;
+  }
+
+  private LeasedWork runner() {
+    return new LeasedWork(connection.engine());
   }
 
   /**
@@ -90,7 +91,7 @@ public final class LeaseLock implements AutoCloseable {
    * @throws PaddockClosedException if the lock is closed, before or meanwhile
    */
   public Optional<Lease> tryAcquire(String name, LeaseOptions options) {
-    return engine.tryAcquire(name, options);
+    return connection.engine().tryAcquire(name, options);
   }
 
   /**
@@ -105,7 +106,7 @@ public final class LeaseLock implements AutoCloseable {
    *     limits of the store
    */
   public CompletableFuture<Optional<Lease>> tryAcquireAsync(String name, LeaseOptions options) {
-    return engine.tryAcquireAsync(name, options);
+    return connection.ask(engine -> engine.tryAcquireAsync(name, options));
   }
 
   /**
@@ -125,7 +126,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runIfAcquired(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return runner.run(name, options, withoutResult(work));
+    return runner().run(name, options, withoutResult(work));
   }
 
   /**
@@ -141,7 +142,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T, X extends Exception> LeaseRun<T> callIfAcquired(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    return runner.run(name, options, requireNonNull(work, "work"));
+    return runner().run(name, options, requireNonNull(work, "work"));
   }
 
   /**
@@ -162,7 +163,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <X extends Exception> LeaseRun<Void> runExclusively(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
-    return runner.runExclusively(name, options, withoutResult(work));
+    return runner().runExclusively(name, options, withoutResult(work));
   }
 
   /**
@@ -179,7 +180,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T, X extends Exception> LeaseRun<T> callExclusively(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    return runner.runExclusively(name, options, requireNonNull(work, "work"));
+    return runner().runExclusively(name, options, requireNonNull(work, "work"));
   }
 
   private static <X extends Exception> LeaseWork<Void, X> withoutResult(LeaseTask<X> work) {
@@ -205,7 +206,8 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T> CompletableFuture<LeaseRun<T>> callIfAcquiredAsync(
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
-    return runner.runAsync(name, options, requireNonNull(work, "work"), false);
+    requireNonNull(work, "work");
+    return connection.ask(engine -> new LeasedWork(engine).runAsync(name, options, work, false));
   }
 
   /**
@@ -223,7 +225,8 @@ public final class LeaseLock implements AutoCloseable {
    */
   public <T> CompletableFuture<LeaseRun<T>> callExclusivelyAsync(
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
-    return runner.runAsync(name, options, requireNonNull(work, "work"), true);
+    requireNonNull(work, "work");
+    return connection.ask(engine -> new LeasedWork(engine).runAsync(name, options, work, true));
   }
 
   /**
@@ -236,7 +239,7 @@ public final class LeaseLock implements AutoCloseable {
    * @throws IllegalArgumentException if the name is malformed
    */
   public CompletableFuture<LeaseInspection> inspect(String name) {
-    return engine.inspect(name);
+    return connection.ask(engine -> engine.inspect(name));
   }
 
   /**
@@ -247,7 +250,7 @@ public final class LeaseLock implements AutoCloseable {
    * @since 0.1.0
    */
   public List<Lease> held() {
-    return engine.held();
+    return connection.held();
   }
 
   /**
@@ -258,7 +261,7 @@ public final class LeaseLock implements AutoCloseable {
    */
   @Override
   public void close() {
-    engine.close();
+    connection.close();
   }
 
   /** Options of a {@link LeaseLock}. Not thread-safe. */
@@ -267,6 +270,7 @@ public final class LeaseLock implements AutoCloseable {
     private @Nullable Environment environment;
     private @Nullable Duration connectTimeout;
     private @Nullable Duration commandTimeout;
+    private @Nullable Boolean withoutStore;
     private final List<LeaseListener> listeners = new ArrayList<>();
 
     private Builder() {}
@@ -357,6 +361,21 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
+     * Sets whether {@link #build()} succeeds although the store can't be opened. Then it is opened
+     * in the background, about once a second until that works. Until then calls fail at once with a
+     * {@link StoreException}, whatever their {@code waitTime}, and listeners are told nothing. What
+     * is wrong is logged as a warning, wrong credentials too.
+     *
+     * @param enabled false by default
+     * @return this
+     * @throws IllegalStateException if it was set before
+     */
+    public Builder startWithoutStore(boolean enabled) {
+      withoutStore = once("startWithoutStore", withoutStore, enabled);
+      return this;
+    }
+
+    /**
      * Adds a listener.
      *
      * @param listener is told what happens to the leases
@@ -373,7 +392,7 @@ public final class LeaseLock implements AutoCloseable {
      * @return a lock that is ready
      * @throws IllegalStateException if no store was set
      * @throws StoreException if the store can't be reached, refuses the credentials, or is not fit
-     *     for leases
+     *     for leases; not with {@link #startWithoutStore}
      */
     public LeaseLock build() {
       if (store == null) {
@@ -384,14 +403,18 @@ public final class LeaseLock implements AutoCloseable {
               connectTimeout == null ? Duration.ofSeconds(10) : connectTimeout,
               commandTimeout == null ? Duration.ofSeconds(1) : commandTimeout);
       Environment surroundings = environment == null ? SystemEnvironment.create() : environment;
-      LeaseStore opened;
       try {
-        opened = store.open(surroundings, options);
+        return new LeaseLock(
+            new LeaseConnection(
+                store,
+                surroundings,
+                options,
+                List.copyOf(listeners),
+                Boolean.TRUE.equals(withoutStore)));
       } catch (RuntimeException e) {
         surroundings.close();
         throw e;
       }
-      return new LeaseLock(new LeaseEngine(surroundings, opened, options, List.copyOf(listeners)));
     }
   }
 }

@@ -4,8 +4,6 @@
  */
 package dev.paddock.internal;
 
-import dev.paddock.PaddockException;
-import dev.paddock.StoreException;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
@@ -25,9 +23,6 @@ import dev.paddock.spi.StoredEntry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -37,24 +32,12 @@ import org.jspecify.annotations.Nullable;
  * succeeds. Until then its operations fail at once and have not happened. Thread-safe.
  */
 public final class LateStore implements FillStore {
-  static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-
-  private final StoreFactory factory;
+  private final Opening<FillStore> opening;
   private final Environment env;
-  private final StoreOptions options;
-  private final ReentrantLock lock = new ReentrantLock();
-  private volatile @Nullable FillStore opened; // set under the lock
-  private volatile StoreException failure;
-  private boolean closed; // under the lock
 
-  private LateStore(
-      StoreFactory factory, Environment env, StoreOptions options, StoreException failure) {
-    this.factory = factory;
+  private LateStore(Opening<FillStore> opening, Environment env) {
+    this.opening = opening;
     this.env = env;
-    this.options = options;
-    this.failure = failure;
   }
 
   /**
@@ -66,104 +49,23 @@ public final class LateStore implements FillStore {
    * @return the factory's own store if it could be opened at once
    */
   public static FillStore open(StoreFactory factory, Environment env, StoreOptions options) {
-    try {
-      return factory.open(env, options);
-    } catch (StoreException e) {
-      LOGGER.log(
-          System.Logger.Level.WARNING,
-          "started without the store, which is tried again until it is there; each process loads by"
-              + " itself until then: "
-              + e.getMessage());
-      LateStore late = new LateStore(factory, env, options, e);
-      late.later();
-      return late;
-    }
-  }
-
-  /** Not all processes at the same moment. */
-  private void later() {
-    long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
-    try {
-      env.schedule(this::begin, pause);
-    } catch (RejectedExecutionException e) {
-      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store was there", e);
-    }
-  }
-
-  private void begin() {
-    try {
-      // Opening blocks.
-      env.executor().execute(this::tryOnce);
-    } catch (RejectedExecutionException e) {
-      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store was there", e);
-    }
-  }
-
-  private void tryOnce() {
-    if (isClosed()) {
-      return;
-    }
-    FillStore store;
-    try {
-      store = factory.open(env, options);
-    } catch (StoreException e) {
-      String before = String.valueOf(failure.getMessage());
-      failure = e;
-      if (!before.equals(e.getMessage())) {
-        LOGGER.log(System.Logger.Level.WARNING, "the store is still not there: " + e.getMessage());
-      }
-      later();
-      return;
-    } catch (PaddockException e) {
-      // Interrupted: the executor is being closed.
-      LOGGER.log(System.Logger.Level.DEBUG, "gave up opening the store", e);
-      return;
-    } catch (RuntimeException e) {
-      failure = new StoreException("the store can't be opened: " + e, e, false);
-      LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened, and is tried again", e);
-      later();
-      return;
-    }
-    boolean late;
-    lock.lock();
-    try {
-      late = closed;
-      if (!late) {
-        opened = store;
-      }
-    } finally {
-      lock.unlock();
-    }
-    if (late) {
-      store.close();
-    } else {
-      LOGGER.log(System.Logger.Level.INFO, "the store is there now");
-    }
-  }
-
-  private boolean isClosed() {
-    lock.lock();
-    try {
-      return closed;
-    } finally {
-      lock.unlock();
-    }
+    Opening<FillStore> opening =
+        new Opening<>(env, () -> factory.open(env, options), FillStore::close);
+    opening.nowOrLater("each process loads by itself");
+    FillStore store = opening.opened();
+    return store == null ? new LateStore(opening, env) : store;
   }
 
   /** Whether the store has been opened. */
   boolean isConnected() {
-    return opened != null;
+    return opening.opened() != null;
   }
 
   private <T> CompletionStage<T> ask(Function<FillStore, CompletionStage<T>> operation) {
-    FillStore store = opened;
-    return store == null ? CompletableFuture.failedFuture(notThere()) : operation.apply(store);
-  }
-
-  private StoreException notThere() {
-    StoreException last = failure;
-    return new StoreException(
-        "the store has not been reached yet: " + last.getMessage(), last, false);
+    FillStore store = opening.opened();
+    return store == null
+        ? CompletableFuture.failedFuture(opening.notThere())
+        : operation.apply(store);
   }
 
   @Override
@@ -173,7 +75,7 @@ public final class LateStore implements FillStore {
 
   @Override
   public List<CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
-    FillStore store = opened;
+    FillStore store = opening.opened();
     return store == null ? FillStore.super.readAll(keys) : store.readAll(keys);
   }
 
@@ -227,14 +129,14 @@ public final class LateStore implements FillStore {
 
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
-    FillStore store = opened;
+    FillStore store = opening.opened();
     // Who watches asks again when told that nothing will come.
     return store == null ? Deaf.INSTANCE : store.watch(space, listener);
   }
 
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
-    FillStore store = opened;
+    FillStore store = opening.opened();
     return store == null ? Deaf.INSTANCE : store.subscribe(key, onHint);
   }
 
@@ -253,33 +155,26 @@ public final class LateStore implements FillStore {
 
   @Override
   public Object shardOf(StoreKey key) {
-    FillStore store = opened;
+    FillStore store = opening.opened();
     return store == null ? this : store.shardOf(key);
   }
 
   @Override
   public long nowMillis(StoreKey key) {
-    FillStore store = opened;
+    FillStore store = opening.opened();
     return store == null ? env.wallMillis() : store.nowMillis(key);
   }
 
   /** As old as can be, so that no barrier is missed by what was loaded before it was known. */
   @Override
   public long earliestMillis(StoreKey key) {
-    FillStore store = opened;
+    FillStore store = opening.opened();
     return store == null ? 0 : store.earliestMillis(key);
   }
 
   @Override
   public void close() {
-    FillStore store;
-    lock.lock();
-    try {
-      closed = true;
-      store = opened;
-    } finally {
-      lock.unlock();
-    }
+    FillStore store = opening.end();
     if (store != null) {
       store.close();
     }

@@ -11,13 +11,17 @@ import static org.awaitility.Awaitility.await;
 import dev.paddock.AsyncLoader;
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.Loader;
 import dev.paddock.Paddock;
+import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.RequestFate;
+import dev.paddock.testkit.VirtualEnvironment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -163,6 +167,35 @@ final class StateTest {
             .isEqualTo("loaded");
       }
     }
+  }
+
+  @Test
+  void lockWithoutStore_failsCallsAndTriesAgainUntilItIsClosed() {
+    VirtualEnvironment time = new VirtualEnvironment(1);
+    AtomicInteger tries = new AtomicInteger();
+    LeaseLock lock =
+        LeaseLock.newBuilder()
+            .environment(time)
+            .store(
+                (environment, options) -> {
+                  tries.incrementAndGet();
+                  throw new StoreException("nobody listens", null, false);
+                })
+            .startWithoutStore(true)
+            .build();
+    var asked = lock.tryAcquireAsync("job", LeaseOptions.defaults());
+    assertThatThrownBy(asked::join)
+        .hasCauseInstanceOf(StoreException.class)
+        .hasMessageContaining("nobody listens");
+    assertThat(lock.held()).isEmpty();
+    time.advance(Duration.ofMillis(1_500));
+    assertThat(tries).hasValue(2);
+
+    lock.close();
+    time.advance(Duration.ofMinutes(1));
+    assertThat(tries).hasValue(2);
+    assertThatThrownBy(() -> lock.tryAcquire("job", LeaseOptions.defaults()))
+        .isInstanceOf(PaddockClosedException.class);
   }
 
   @Test

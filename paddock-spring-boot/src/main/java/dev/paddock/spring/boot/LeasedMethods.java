@@ -62,6 +62,13 @@ final class LeasedMethods extends StaticMethodMatcherPointcut implements MethodI
     return find(method, targetClass).isPresent();
   }
 
+  /** Has the lock made if any bean so far has a leased method. */
+  void connectIfUsed() {
+    if (known.values().stream().anyMatch(Optional::isPresent)) {
+      var unused = lock.get();
+    }
+  }
+
   private Optional<LeasedMethod> find(Method method, Class<?> target) {
     MethodClassKey key = new MethodClassKey(method, target);
     Optional<LeasedMethod> found = known.get(key);

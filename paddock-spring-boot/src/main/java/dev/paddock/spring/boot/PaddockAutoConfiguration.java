@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -119,7 +121,8 @@ public final class PaddockAutoConfiguration {
       PaddockProperties properties,
       PaddockConnections connections,
       ObjectProvider<LeaseListener> listeners) {
-    LeaseLock.Builder builder = LeaseLock.newBuilder();
+    LeaseLock.Builder builder =
+        LeaseLock.newBuilder().startWithoutStore(!properties.isRequireRedis());
     String uri = properties.getLeases().getUri();
     if (uri == null) {
       builder.store(connections.leases());
@@ -254,6 +257,14 @@ public final class PaddockAutoConfiguration {
       // Outside of transactions, which are last by default.
       advisor.setOrder(Ordered.LOWEST_PRECEDENCE - 1_000);
       return advisor;
+    }
+
+    /** A first call must not have to connect: it may be on an event loop, or in an outage. */
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static SmartInitializingSingleton paddockLeasedStart(
+        @Qualifier("paddockLeasedAdvisor") DefaultPointcutAdvisor advisor) {
+      return ((LeasedMethods) advisor.getAdvice())::connectIfUsed;
     }
   }
 

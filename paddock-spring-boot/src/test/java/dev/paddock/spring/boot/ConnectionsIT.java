@@ -18,6 +18,7 @@ import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SelfSignedCertificate;
 import dev.paddock.testkit.SentinelGroup;
+import io.lettuce.core.RedisClient;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.DefaultClientResources;
 import io.lettuce.core.resource.Delay;
@@ -125,7 +126,10 @@ final class ConnectionsIT {
                 })
             .reconnectDelay(Delay.constant(Duration.ofHours(1)))
             .build();
-    try (RedisServerProcess redis = RedisServerProcess.start()) {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        RedisServerProcess another = RedisServerProcess.start();
+        RedisClient client = RedisClient.create(slow, another.uri());
+        var theirs = client.connect()) {
       Contexts.runner(redis.port())
           .withBean(ClientResources.class, () -> slow)
           .run(
@@ -136,10 +140,14 @@ final class ConnectionsIT {
                 assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
               });
       assertThat(slow.eventExecutorGroup().isShuttingDown()).isFalse();
-      assertThat(channels).isNotEmpty().noneMatch(channel -> channel.eventLoop().isShuttingDown());
+      assertThat(theirs.sync().ping()).isEqualTo("PONG");
     } finally {
       var unused = slow.shutdown();
     }
+    assertThat(channels)
+        .as("theirs, and those of the cache and the lock")
+        .hasSizeGreaterThan(2)
+        .allMatch(channel -> channel.eventLoop().isShuttingDown());
   }
 
   @Test
@@ -255,7 +263,14 @@ final class ConnectionsIT {
                 assertThat(paddock.state().connected()).isFalse();
                 assertThat(cache.<String>get("early", () -> "alone")).isEqualTo("alone");
                 assertThatThrownBy(() -> cache.put("k", "v")).isInstanceOf(StoreException.class);
+                LeaseLock lock = context.getBean(LeaseLock.class);
+                assertThatThrownBy(() -> lock.tryAcquire("job", LeaseOptions.defaults()))
+                    .isInstanceOf(StoreException.class);
                 redis.restart();
+                await()
+                    .atMost(Duration.ofSeconds(60))
+                    .until(
+                        () -> lock.inspect("job").handle((seen, failed) -> failed == null).join());
                 await().atMost(Duration.ofSeconds(60)).until(() -> paddock.state().connected());
                 works(context);
                 assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);

@@ -12,6 +12,7 @@ import static org.awaitility.Awaitility.await;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
+import dev.paddock.StoreException;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
@@ -138,6 +139,22 @@ final class LeasedIT {
           assertThat(there.tokens().get(0)).isGreaterThan(here.tokens().get(0));
           assertThat(CurrentLease.get()).isEmpty();
         });
+  }
+
+  @Test
+  void firstCall_inAnOutage_failsAsAnyOther() {
+    try (RedisServerProcess redis = RedisServerProcess.start()) {
+      Contexts.runner(redis.port())
+          .withBean(Jobs.class)
+          .withPropertyValues("jobs.short=brief", "paddock.require-redis=true")
+          .run(
+              context -> {
+                redis.pause();
+                assertThatThrownBy(context.getBean(Jobs.class)::report)
+                    .isInstanceOf(StoreException.class)
+                    .hasMessageContaining("ACQUIRE");
+              });
+    }
   }
 
   @Test

@@ -1,0 +1,104 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseListener;
+import dev.paddock.PaddockClosedException;
+import dev.paddock.PaddockException;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.LeaseStoreFactory;
+import dev.paddock.spi.StoreOptions;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * The engine of a {@link dev.paddock.LeaseLock}, once its store is open. There is none before,
+ * since only the store knows how long a lease may be and an answer may take. Thread-safe.
+ */
+public final class LeaseConnection {
+  private final Environment env;
+  private final Opening<LeaseEngine> opening;
+
+  /**
+   * Opens the store.
+   *
+   * @param factory opens it
+   * @param env closed with this
+   * @param options the time-outs
+   * @param listeners are told what happens
+   * @param mayBeLate whether a failure is tried again in the background, and not thrown
+   */
+  public LeaseConnection(
+      LeaseStoreFactory factory,
+      Environment env,
+      StoreOptions options,
+      List<LeaseListener> listeners,
+      boolean mayBeLate) {
+    this.env = env;
+    opening =
+        new Opening<>(
+            env,
+            () -> new LeaseEngine(env, factory.open(env, options), options, listeners),
+            late -> late.store().close());
+    if (mayBeLate) {
+      opening.nowOrLater("no lease is granted");
+    } else {
+      opening.now();
+    }
+  }
+
+  /**
+   * Returns the engine, or throws why there is none.
+   *
+   * @return the engine
+   */
+  public LeaseEngine engine() {
+    LeaseEngine engine = opening.opened();
+    if (engine == null) {
+      throw absence();
+    }
+    return engine;
+  }
+
+  /**
+   * Begins an operation.
+   *
+   * @param <T> its answer
+   * @param operation what the engine is asked
+   * @return its future, or a failed one if there is no engine
+   */
+  public <T> CompletableFuture<T> ask(Function<LeaseEngine, CompletableFuture<T>> operation) {
+    LeaseEngine engine = opening.opened();
+    return engine == null ? CompletableFuture.failedFuture(absence()) : operation.apply(engine);
+  }
+
+  private PaddockException absence() {
+    return opening.isClosed()
+        ? new PaddockClosedException("closed before the store of leases was reached")
+        : opening.notThere();
+  }
+
+  /**
+   * Lists leases.
+   *
+   * @return those that are held now
+   */
+  public List<Lease> held() {
+    LeaseEngine engine = opening.opened();
+    return engine == null ? List.of() : engine.held();
+  }
+
+  /** Closes the engine, or gives up opening. */
+  public void close() {
+    LeaseEngine engine = opening.end();
+    if (engine == null) {
+      env.close();
+    } else {
+      engine.close();
+    }
+  }
+}

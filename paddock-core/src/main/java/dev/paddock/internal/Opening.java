@@ -1,0 +1,163 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.PaddockException;
+import dev.paddock.StoreException;
+import dev.paddock.spi.Environment;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens a store, if need be in the background and again until that succeeds. Thread-safe.
+ *
+ * @param <S> the store, or what is built on it
+ */
+final class Opening<S> {
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+
+  private final Environment env;
+  private final Supplier<S> open;
+  private final Consumer<S> discard;
+  private final ReentrantLock lock = new ReentrantLock();
+  private volatile @Nullable S opened;
+  private volatile @Nullable StoreException failure;
+  private boolean closed; // under the lock
+
+  /**
+   * Opens nothing yet.
+   *
+   * @param discard closes what was opened when nobody wanted it any more
+   */
+  Opening(Environment env, Supplier<S> open, Consumer<S> discard) {
+    this.env = env;
+    this.open = open;
+    this.discard = discard;
+  }
+
+  /** Opens on this thread, or throws. */
+  void now() {
+    opened = open.get();
+  }
+
+  /**
+   * Opens on this thread, or else in the background.
+   *
+   * @param meanwhile what the absence means to callers, for the log
+   */
+  void nowOrLater(String meanwhile) {
+    try {
+      now();
+    } catch (StoreException e) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "started without the store, which is tried again until it is there; "
+              + meanwhile
+              + " until then: "
+              + e.getMessage());
+      failure = e;
+      later();
+    }
+  }
+
+  /** Not all processes at the same moment. */
+  private void later() {
+    long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
+    try {
+      env.schedule(this::begin, pause);
+    } catch (RejectedExecutionException e) {
+      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store was there", e);
+    }
+  }
+
+  private void begin() {
+    try {
+      // Opening blocks.
+      env.executor().execute(this::tryOnce);
+    } catch (RejectedExecutionException e) {
+      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store was there", e);
+    }
+  }
+
+  private void tryOnce() {
+    if (isClosed()) {
+      return;
+    }
+    S store;
+    try {
+      store = open.get();
+    } catch (StoreException e) {
+      String before = String.valueOf(requireNonNull(failure).getMessage());
+      failure = e;
+      if (!before.equals(e.getMessage())) {
+        LOGGER.log(System.Logger.Level.WARNING, "the store is still not there: " + e.getMessage());
+      }
+      later();
+      return;
+    } catch (PaddockException e) {
+      // Interrupted: the executor is being closed.
+      LOGGER.log(System.Logger.Level.DEBUG, "gave up opening the store", e);
+      return;
+    } catch (RuntimeException e) {
+      failure = new StoreException("the store can't be opened: " + e, e, false);
+      LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened, and is tried again", e);
+      later();
+      return;
+    }
+    boolean late;
+    lock.lock();
+    try {
+      late = closed;
+      if (!late) {
+        opened = store;
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (late) {
+      discard.accept(store);
+    } else {
+      LOGGER.log(System.Logger.Level.INFO, "the store is there now");
+    }
+  }
+
+  boolean isClosed() {
+    lock.lock();
+    try {
+      return closed;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Nullable S opened() {
+    return opened;
+  }
+
+  /** Says why nothing is open. */
+  StoreException notThere() {
+    StoreException last = requireNonNull(failure);
+    return new StoreException(
+        "the store has not been reached yet: " + last.getMessage(), last, false);
+  }
+
+  /** Tries no more, and returns what the caller has to close. */
+  @Nullable S end() {
+    lock.lock();
+    try {
+      closed = true;
+      return opened;
+    } finally {
+      lock.unlock();
+    }
+  }
+}
