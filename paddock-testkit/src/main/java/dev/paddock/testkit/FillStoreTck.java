@@ -553,9 +553,10 @@ public abstract class FillStoreTck {
 
   @Test
   public final void degraded_nextLease_allowsTheNextOne() {
-    acquire(ask("a").lease(SHORT, GRACE));
-    acquire(ask("b").degraded());
-    harness.passTime(MORE_THAN_SHORT);
+    grant("a");
+    assertThat(acquire(ask("b").degraded()).status()).isEqualTo(Status.DEGRADED);
+    long past = store.nowMillis(key) - LONG;
+    harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_AT, digits(past, 16));
     AcquireReply next = grant("c");
     AcquireReply degraded = acquire(ask("d").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
@@ -1524,7 +1525,7 @@ public abstract class FillStoreTck {
     long raised = raise(500);
     assertThat(barrier()).isEqualTo(raised);
     assertThat(raised).isGreaterThanOrEqualTo(before + 500);
-    assertThat(raised - 500).isLessThanOrEqualTo(store.nowMillis(BARRIER) + 1);
+    assertThat(raised - 500).isLessThanOrEqualTo(serverMillis() + 1);
   }
 
   /** Tests that a barrier only rises. */
@@ -1826,7 +1827,9 @@ public abstract class FillStoreTck {
   private long serverMillis() {
     List<?> time = (List<?>) requireNonNull(harness.console().command("TIME"), "TIME");
     byte[] seconds = (byte[]) requireNonNull(time.get(0), "seconds");
-    return Long.parseLong(new String(seconds, UTF_8)) * 1000;
+    byte[] micros = (byte[]) requireNonNull(time.get(1), "micros");
+    return Long.parseLong(new String(seconds, UTF_8)) * 1000
+        + Long.parseLong(new String(micros, UTF_8)) / 1000;
   }
 
   private long ttl(StoreKey of) {

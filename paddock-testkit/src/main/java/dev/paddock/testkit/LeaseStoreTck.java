@@ -220,17 +220,23 @@ public abstract class LeaseStoreTck {
     LeaseReply first = acquire(store, name, newOwner(), harness.shortLease().toMillis());
     assertThat(first.status()).isEqualTo(Status.GRANTED);
 
-    assertThat(acquireInTime(open(), newOwner()).token()).isGreaterThan(first.token());
+    assertThat(acquireInTime(open()).token()).isGreaterThan(first.token());
   }
 
-  /** Tries until the lease is granted. */
-  private LeaseReply acquireInTime(LeaseStore by, String owner) {
-    LeaseReply[] last = new LeaseReply[1];
+  private record Holder(String owner, long token) {}
+
+  /**
+   * Tries until the lease is granted, as a new owner each time: a refused one may be released late.
+   */
+  private Holder acquireInTime(LeaseStore by) {
+    Holder[] last = new Holder[1];
     harness.awaitUntil(
         "the lease to run out",
         () -> {
-          last[0] = acquire(by, name, owner, longMillis);
-          return last[0].status() == Status.GRANTED;
+          String owner = newOwner();
+          LeaseReply reply = acquire(by, name, owner, longMillis);
+          last[0] = new Holder(owner, reply.token());
+          return reply.status() == Status.GRANTED;
         });
     return last[0];
   }
@@ -245,7 +251,7 @@ public abstract class LeaseStoreTck {
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertThat(first.millis()).isBetween(1L, millis);
 
-    acquireInTime(open(), newOwner());
+    acquireInTime(open());
 
     if (harness.isRealTime()) {
       assertThat(System.nanoTime() - before).isGreaterThan(first.millis() * 1_000_000L);
@@ -257,13 +263,15 @@ public abstract class LeaseStoreTck {
     String old = newOwner();
     LeaseReply first = acquire(store, name, old, harness.shortLease().toMillis());
     LeaseStore another = open();
-    String next = newOwner();
-    LeaseReply second = acquireInTime(another, next);
+    Holder second = acquireInTime(another);
 
     assertThat(harness.await(store.extend(name, old, first.token(), longMillis)))
         .isEqualTo(LeaseExtension.LOST);
     assertThat(release(store, old)).isFalse();
-    assertThat(harness.await(another.extend(name, next, second.token(), longMillis)).extended())
+    assertThat(
+            harness
+                .await(another.extend(name, second.owner(), second.token(), longMillis))
+                .extended())
         .isTrue();
   }
 

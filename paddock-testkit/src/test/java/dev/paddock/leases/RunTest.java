@@ -284,7 +284,8 @@ final class RunTest {
 
     assertThat(flag.get()).isTrue();
     held.close();
-    assertFree("job");
+    // An attempt that was under way may win, and is given back. One that is not lasts far longer.
+    assertThat(b.tryAcquire("job", OPTIONS.waitTime(Duration.ofSeconds(30)))).isPresent();
   }
 
   @Test
