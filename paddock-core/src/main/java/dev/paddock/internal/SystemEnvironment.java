@@ -12,6 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -91,6 +92,12 @@ public final class SystemEnvironment implements Environment {
   @Override
   public long randomLong() {
     return random.nextLong();
+  }
+
+  @Override
+  public double randomUnit() {
+    // Early refresh draws one per hit, and SecureRandom takes a lock shared by the whole JVM.
+    return ThreadLocalRandom.current().nextDouble();
   }
 
   @Override

@@ -59,6 +59,15 @@ public interface Environment {
    */
   long randomLong();
 
+  /**
+   * Returns a random number for jitter, which need not be unpredictable.
+   *
+   * @return a number from 0 inclusive to 1 exclusive, uniformly distributed
+   */
+  default double randomUnit() {
+    return (randomLong() >>> 11) * 0x1.0p-53;
+  }
+
   /** Frees threads that the environment itself started. Idempotent. */
   void close();
 

@@ -101,7 +101,7 @@ final class RedlockGroup {
   }
 
   double randomUnit() {
-    return (environment.randomLong() >>> 11) * 0x1.0p-53;
+    return environment.randomUnit();
   }
 
   /** Runs a task later, unless everything is about to end. */

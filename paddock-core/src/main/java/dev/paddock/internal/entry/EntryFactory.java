@@ -99,7 +99,7 @@ public final class EntryFactory {
     return new StoredEntry(
         payload.negative,
         payload.compressed,
-        ttl.equals(EXPIRED) ? 0 : engine.gateway().store().nowMillis(key) + ttl.softMillis(),
+        ttl.softMillis() == 0 ? 0 : engine.gateway().store().nowMillis(key) + ttl.softMillis(),
         barriers == null
             ? origin.startMillis
             : barriers.startOf(tags, origin.startMillis, origin.startNanos),

@@ -43,7 +43,10 @@ final class ExpiringMap<T> {
   }
 
   void remove(StoreKey key) {
-    entries.invalidate(key);
+    // Every fill comes here, and looking is much cheaper than removing.
+    if (entries.asMap().containsKey(key)) {
+      entries.invalidate(key);
+    }
   }
 
   void clear() {

@@ -133,7 +133,7 @@ public final class LeaseEngine {
   }
 
   double randomUnit() {
-    return (env.randomLong() >>> 11) * 0x1.0p-53;
+    return env.randomUnit();
   }
 
   private String newOwner() {

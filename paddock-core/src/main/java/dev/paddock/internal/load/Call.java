@@ -92,7 +92,7 @@ public abstract class Call<K, V> {
   long queuedNanos;
 
   // Bookkeeping of the flight that the call is in, touched only in that flight's turn.
-  Environment.@Nullable Timer timer;
+  WaitTimer.@Nullable Wait maxWait;
   Environment.@Nullable Timer loadTimer;
   long waitingSinceNanos = NOT_WAITING;
   @Nullable Consumer<WaitEnd> waitEnds;

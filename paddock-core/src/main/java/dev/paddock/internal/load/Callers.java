@@ -28,6 +28,7 @@ final class Callers<K, V> {
   private final String cache;
   private final Consumer<Runnable> turn;
   private final Consumer<Call<K, V>> onMaxWait;
+  private final WaitTimer timer;
   private final Set<Call<K, V>> covered = new LinkedHashSet<>();
   private final Set<Call<K, V>> late = new LinkedHashSet<>();
 
@@ -42,6 +43,7 @@ final class Callers<K, V> {
     this.engine = engine;
     this.cache = cache;
     this.turn = turn;
+    this.timer = new WaitTimer(engine.env(), turn);
     this.onMaxWait = onMaxWait;
   }
 
@@ -122,7 +124,7 @@ final class Callers<K, V> {
             ? 0
             : call.options.maxWait().toNanos() - (now - call.startNanos - call.queuedNanos);
     // Even with no time left in a turn of its own: nobody is removed while a list is gone through.
-    call.timer = engine.env().schedule(() -> turn.accept(() -> expire(call)), left);
+    call.maxWait = timer.start(() -> expire(call), left);
   }
 
   /** Whether somebody has waited for at least half of its {@code maxWait}. */
@@ -169,9 +171,9 @@ final class Callers<K, V> {
   /** Stops a caller's clocks. */
   void endWait(Call<K, V> call, WaitEnd end) {
     cancelLoadTimer(call);
-    if (call.timer != null) {
-      call.timer.cancel();
-      call.timer = null;
+    if (call.maxWait != null) {
+      call.maxWait.cancel();
+      call.maxWait = null;
     }
     if (call.waitingSinceNanos == Call.NOT_WAITING) {
       return;

@@ -563,8 +563,11 @@ public final class Flight<K, V> {
   private void onHit(@Nullable StoredEntry entry) {
     List<Call<K, V>> served = callers.covered();
     List<Call<K, V>> again = callers.late();
-    finish();
+    // Unsubscribing takes a system call, so the callers come first.
+    table.remove(key, this);
+    table.forget(this);
     serve(served, entry);
+    finish();
     startOver(again);
   }
 
@@ -901,7 +904,7 @@ public final class Flight<K, V> {
     FillRequest fill = held == null ? null : load.fillRequest(held);
     if (held != null && fill != null) {
       if (!degradedLease && state == State.LOADING) {
-        table.leases.leaseEnded(key.toString(), held.leaseMillis(), held.renewals(), held.ranOut());
+        table.leases.leaseEnded(key, held.leaseMillis(), held.renewals(), held.ranOut());
       }
       awaitProof(held);
       table.writer.fill(
@@ -935,7 +938,9 @@ public final class Flight<K, V> {
     held.end();
     if (state == State.LOADING) {
       state = State.FILLING;
-      callers.late().forEach(call -> call.beforeFill = true);
+      for (Call<K, V> call : callers.late()) {
+        call.beforeFill = true;
+      }
     }
   }
 
@@ -1011,7 +1016,9 @@ public final class Flight<K, V> {
       (shares ? served : again).add(call);
     }
     finish();
-    served.forEach(call -> deliver(load, call));
+    for (Call<K, V> call : served) {
+      deliver(load, call);
+    }
     for (Call<K, V> call : again) {
       call.storeFailed |= localOnly;
       call.missExpected = load.run().isSkipped();

@@ -9,6 +9,7 @@ import dev.paddock.CacheEvent;
 import dev.paddock.internal.Events;
 import dev.paddock.internal.Limits;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -107,7 +108,8 @@ final class LeaseSizing {
       slices[slice].recordValue(millis);
       countedLoads++;
       // The first ones count one by one: then it matters most, and it costs least.
-      if (countedLoads <= MIN_LOADS * 2 || now - countedNanos >= RECOUNT_NANOS) {
+      if (countedLoads >= MIN_LOADS
+          && (countedLoads <= MIN_LOADS * 2 || now - countedNanos >= RECOUNT_NANOS)) {
         countedNanos = now;
         recount();
       }
@@ -144,7 +146,7 @@ final class LeaseSizing {
    * @param renewals how often it was extended
    * @param ranOut whether it ran out while the load ran
    */
-  void leaseEnded(String key, long lengthMillis, int renewals, boolean ranOut) {
+  void leaseEnded(StoreKey key, long lengthMillis, int renewals, boolean ranOut) {
     double part;
     lock.lock();
     try {
@@ -168,7 +170,9 @@ final class LeaseSizing {
       lock.unlock();
     }
     if (events.on()) {
-      events.emit(new CacheEvent.LeaseTooShort(cache, key, Duration.ofMillis(lengthMillis), part));
+      events.emit(
+          new CacheEvent.LeaseTooShort(
+              cache, key.toString(), Duration.ofMillis(lengthMillis), part));
     }
   }
 }

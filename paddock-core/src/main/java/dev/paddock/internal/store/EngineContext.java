@@ -121,6 +121,6 @@ public final class EngineContext {
 
   /** A random number in [0, 1). */
   public double randomUnit() {
-    return (env.randomLong() >>> 11) * 0x1.0p-53;
+    return env.randomUnit();
   }
 }

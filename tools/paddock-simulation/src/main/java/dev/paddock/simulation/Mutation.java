@@ -259,9 +259,9 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "a flight answers its callers while it can still be joined",
             ENGINE + "load/Flight.java",
             Worlds.CACHE,
-            "    finish();\n    served.forEach(",
+            "    finish();\n    for (Call<K, V> call : served)",
             "    engine.env().schedule(() -> serial.execute(this::finish), 1_000_000L);\n"
-                + "    served.forEach("),
+                + "    for (Call<K, V> call : served)"),
         of(
             "push-without-poll",
             "waiters rely on the hint, which may be lost",
@@ -274,7 +274,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "maxWait is not kept",
             ENGINE + "load/Callers.java",
             Worlds.CACHE,
-            "() -> turn.accept(() -> expire(call)), left);",
+            "() -> expire(call), left);",
             "() -> {}, left);"),
         of(
             "judged-by-the-end",
