@@ -359,8 +359,8 @@ public interface Cache<K, V> {
    * @param key the key
    * @param value the value; null stores a negative entry, or just invalidates if the cache keeps
    *     none
-   * @throws StoreException if it was not stored, or that is unknown; the key is then invalidated as
-   *     far as possible
+   * @throws StoreException if it was not stored, or that is unknown; the key is then invalidated,
+   *     now or {@linkplain #queuedInvalidations by replay}
    * @throws CodecException if the value can't be encoded; what is stored stays
    * @throws IllegalArgumentException if the value is larger than {@code maxValueBytes}; what is
    *     stored stays
@@ -405,7 +405,8 @@ public interface Cache<K, V> {
    * loaded before, also where a load is in flight.
    *
    * @param key the key
-   * @throws StoreException if it did not happen, or that is unknown; try again
+   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   *     #queuedInvalidations queued for replay}
    * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
    */
   void invalidate(K key);
@@ -424,9 +425,9 @@ public interface Cache<K, V> {
    * and the next still there.
    *
    * @param keys the keys, none null
-   * @throws StoreException if for some keys it did not happen, or that is unknown; try again, which
-   *     does no harm to the others. The cause is the first failure, further ones (eight at most)
-   *     are suppressed
+   * @throws StoreException if for some keys it did not happen, or that is unknown; it is then
+   *     {@linkplain #queuedInvalidations queued for replay}. The cause is the first failure,
+   *     further ones (eight at most) are suppressed
    * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
    */
   void invalidateAll(Collection<? extends K> keys);
@@ -449,7 +450,8 @@ public interface Cache<K, V> {
    * @param tag the tag, 1 to 255 bytes of UTF-8
    * @throws IllegalStateException if the cache was built without {@link CacheBuilder#tagLag}
    * @throws IllegalArgumentException if the tag is empty or too long
-   * @throws StoreException if it did not happen, or that is unknown; try again, which does no harm
+   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   *     #queuedInvalidations queued for replay}
    * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
    */
   void invalidateTag(String tag);
@@ -467,7 +469,8 @@ public interface Cache<K, V> {
    * Nothing is deleted: what is outdated goes with its TTL, or when it is replaced.
    *
    * @throws IllegalStateException if the cache was built without {@link CacheBuilder#tagLag}
-   * @throws StoreException if it did not happen, or that is unknown; try again, which does no harm
+   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   *     #queuedInvalidations queued for replay}
    * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
    */
   void clear();
@@ -484,7 +487,8 @@ public interface Cache<K, V> {
    * call refreshes it. Loads in flight are not stored.
    *
    * @param key the key
-   * @throws StoreException if it did not happen, or that is unknown; try again
+   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   *     #queuedInvalidations queued for replay}
    * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
    */
   void expire(K key);
@@ -531,6 +535,18 @@ public interface Cache<K, V> {
   default CompletableFuture<@Nullable V> refresh(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
     throw new UnsupportedOperationException("this cache does not support refresh with options");
+  }
+
+  /**
+   * Counts the failed invalidations that are waiting to be replayed. They are retried in the
+   * background, and before this process uses a stored value that they cover. Never blocks.
+   *
+   * @return the number of distinct keys and tags
+   * @see CacheBuilder#maxQueuedInvalidations
+   * @see CacheBuilder#returnWhenQueued
+   */
+  default int queuedInvalidations() {
+    return 0;
   }
 
   /**

@@ -65,6 +65,8 @@ public final class CacheBuilder<K, V> {
   private @Nullable UnaryOperator<Runnable> taskDecorator;
   private @Nullable Boolean copyValues;
   private @Nullable Boolean shareUncachedResults;
+  private @Nullable Integer maxQueuedInvalidations;
+  private @Nullable Boolean returnWhenQueued;
 
   CacheBuilder(String name, Codec<V> codec, Function<CacheConfiguration<K, V>, Cache<K, V>> open) {
     this.name = name;
@@ -717,6 +719,41 @@ public final class CacheBuilder<K, V> {
     return this;
   }
 
+  /**
+   * Sets how many distinct keys and tags are kept for replay after their invalidation failed.
+   * Beyond that, a cache with {@link #tagLag} queues one {@link Cache#clear} instead. Any other
+   * cache drops the invalidation: this process still reloads the key, but others may serve its old
+   * value.
+   *
+   * @param invalidations 1 or more; 10,000 by default
+   * @return this
+   * @throws IllegalArgumentException if it is less than 1
+   * @throws IllegalStateException if it was set before
+   */
+  public CacheBuilder<K, V> maxQueuedInvalidations(int invalidations) {
+    maxQueuedInvalidations =
+        once(
+            "maxQueuedInvalidations",
+            maxQueuedInvalidations,
+            Limits.atLeast(invalidations, 1, "maxQueuedInvalidations"));
+    return this;
+  }
+
+  /**
+   * Sets whether a failed invalidation returns normally once it is queued for replay, instead of
+   * throwing {@link StoreException}. A failed {@code put} then returns once its key is invalidated
+   * or queued. Other processes may serve the old value until the replay, and a crash loses the
+   * queue. An invalidation that {@linkplain #maxQueuedInvalidations is dropped} still throws.
+   *
+   * @param on false by default
+   * @return this
+   * @throws IllegalStateException if it was set before
+   */
+  public CacheBuilder<K, V> returnWhenQueued(boolean on) {
+    returnWhenQueued = once("returnWhenQueued", returnWhenQueued, on);
+    return this;
+  }
+
   private static double checkedJitter(double part) {
     if (!(part >= 0 && part <= 0.5)) {
       throw new IllegalArgumentException("jitter must be between 0 and 0.5, is " + part);
@@ -838,7 +875,9 @@ public final class CacheBuilder<K, V> {
                 or(refreshOnCaller, false),
                 taskDecorator,
                 or(copyValues, false),
-                or(shareUncachedResults, true)));
+                or(shareUncachedResults, true),
+                or(maxQueuedInvalidations, 10_000),
+                or(returnWhenQueued, false)));
     if (enabled != null) {
       cache.setEnabled(enabled);
     }

@@ -59,6 +59,8 @@ import org.jspecify.annotations.Nullable;
  * @param taskDecorator carries a caller's context to the executor; null for none
  * @param copyValues whether callers that share a load get separate copies
  * @param shareUncachedResults whether waiters get the exception or skipped value of another caller
+ * @param maxQueuedInvalidations how many failed invalidations are kept for replay
+ * @param returnWhenQueued whether a failed write returns once its invalidation is queued
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
@@ -104,7 +106,9 @@ public record CacheConfiguration<K, V>(
     boolean refreshOnCaller,
     @Nullable UnaryOperator<Runnable> taskDecorator,
     boolean copyValues,
-    boolean shareUncachedResults) {
+    boolean shareUncachedResults,
+    int maxQueuedInvalidations,
+    boolean returnWhenQueued) {
   /** Creates settings with the defaults for all options after {@code tagSkew}. */
   public CacheConfiguration(
       String name,
@@ -187,6 +191,8 @@ public record CacheConfiguration<K, V>(
         false,
         null,
         false,
-        true);
+        true,
+        10_000,
+        false);
   }
 }

@@ -306,6 +306,41 @@ public sealed interface CacheEvent {
   record Invalidated(String cache, String key, boolean hard) implements CacheEvent {}
 
   /**
+   * An invalidation failed and was queued for replay, or merged with one already queued.
+   *
+   * @param cache the name of the cache
+   * @param key the key in the store of the value or tag
+   */
+  record InvalidationQueued(String cache, String key) implements CacheEvent {}
+
+  /**
+   * The store confirmed a queued invalidation.
+   *
+   * @param cache the name of the cache
+   * @param key the key in the store of the value or tag
+   */
+  record InvalidationReplayed(String cache, String key) implements CacheEvent {}
+
+  /**
+   * A failed invalidation exceeded {@link CacheBuilder#maxQueuedInvalidations}.
+   *
+   * @param cache the name of the cache
+   * @param key the key in the store of the value or tag
+   * @param cleared true if a clear was queued instead; false if only this process avoids the old
+   *     value
+   */
+  record InvalidationOverflow(String cache, String key, boolean cleared) implements CacheEvent {}
+
+  /**
+   * A value counted as a miss because the marker of one of its tags, or of its cache, was evicted,
+   * expired or deleted. {@link Outdated} is reported too.
+   *
+   * @param cache the name of the cache
+   * @param key the key in the store
+   */
+  record MarkerLost(String cache, String key) implements CacheEvent {}
+
+  /**
    * The store failed or did not answer in time.
    *
    * @param cache the name of the cache

@@ -34,7 +34,11 @@ public record CacheProblem(String cache, Kind kind, String message) {
     /** Refreshes fail while callers get the old value. */
     REFRESH_FAILING,
     /** Calls or loads are rejected because a limit was reached. */
-    OVERLOADED;
+    OVERLOADED,
+    /** Failed invalidations are waiting to be replayed. */
+    INVALIDATIONS_QUEUED,
+    /** More invalidations failed than the replay queue holds. */
+    INVALIDATIONS_OVERFLOWED;
 
     /** Returns whether the store, rather than the application, keeps the cache from working. */
     public boolean isStoreFailure() {

@@ -77,6 +77,11 @@ final class CacheEngine<K, V> implements Cache<K, V> {
   }
 
   @Override
+  public int queuedInvalidations() {
+    return changes.invalidations.queued();
+  }
+
+  @Override
   public boolean isEnabled() {
     return reads.enabled;
   }
@@ -346,7 +351,8 @@ final class CacheEngine<K, V> implements Cache<K, V> {
 
   @Override
   public void put(K key, @Nullable V value, CallOptions<K, V> options) {
-    changes.awaitInOrder(() -> storeKey(key), store(key, value, options, true), "storing");
+    changes.awaitInOrder(
+        () -> storeKey(key), store(key, value, options, true), "storing", () -> {});
   }
 
   @Override
@@ -378,7 +384,10 @@ final class CacheEngine<K, V> implements Cache<K, V> {
   @Override
   public void invalidate(K key) {
     changes.awaitInOrder(
-        () -> storeKey(key), changes.invalidate(storeKey(key), true), "invalidating");
+        () -> storeKey(key),
+        changes.invalidate(storeKey(key), true),
+        "invalidating",
+        () -> changes.invalidations.abandonKey(storeKey(key), true));
   }
 
   @Override
@@ -388,7 +397,10 @@ final class CacheEngine<K, V> implements Cache<K, V> {
 
   @Override
   public void invalidateAll(Collection<? extends K> keys) {
-    Changes.await(invalidateAllAsync(keys), "invalidating");
+    Changes.await(
+        invalidateAllAsync(keys),
+        "invalidating",
+        () -> keys.forEach(key -> changes.invalidations.abandonKey(storeKey(key), true)));
   }
 
   @Override
@@ -400,7 +412,10 @@ final class CacheEngine<K, V> implements Cache<K, V> {
 
   @Override
   public void invalidateTag(String tag) {
-    Changes.await(invalidateTagAsync(tag), "invalidating");
+    Changes.await(
+        invalidateTagAsync(tag),
+        "invalidating",
+        () -> changes.invalidations.abandonTag(Barriers.labelOf(tag), tag));
   }
 
   @Override
@@ -410,7 +425,8 @@ final class CacheEngine<K, V> implements Cache<K, V> {
 
   @Override
   public void clear() {
-    Changes.await(clearAsync(), "clearing");
+    Changes.await(
+        clearAsync(), "clearing", () -> changes.invalidations.abandonTag(Barriers.ALL, null));
   }
 
   @Override
@@ -420,7 +436,11 @@ final class CacheEngine<K, V> implements Cache<K, V> {
 
   @Override
   public void expire(K key) {
-    changes.awaitInOrder(() -> storeKey(key), changes.expire(storeKey(key), true), "expiring");
+    changes.awaitInOrder(
+        () -> storeKey(key),
+        changes.expire(storeKey(key), true),
+        "expiring",
+        () -> changes.invalidations.abandonKey(storeKey(key), false));
   }
 
   @Override
@@ -434,6 +454,6 @@ final class CacheEngine<K, V> implements Cache<K, V> {
     if (barriers == null) {
       throw untagged(method);
     }
-    return changes.raise(barriers, label, tag, method);
+    return changes.raise(barriers, label, tag);
   }
 }

@@ -7,7 +7,6 @@ package dev.paddock.internal.cache;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.Limits;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.entry.Barriers;
 import dev.paddock.internal.entry.EntryCoder;
@@ -17,7 +16,6 @@ import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.LoadGate;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
-import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -43,7 +41,8 @@ final class Changes {
   private final EngineContext engine;
   private final Gateway gateway;
   private final String name;
-  private final long holdOffMillis;
+  private final boolean returnWhenQueued;
+  final Invalidations invalidations;
   private final WriteOrder order;
   private final Map<Long, CompletableFuture<@Nullable Void>> pending = new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
@@ -57,20 +56,41 @@ final class Changes {
     this.engine = cache.engine();
     this.gateway = engine.gateway();
     this.name = cache.config().name();
-    this.holdOffMillis = Limits.millisRoundedUp(cache.config().holdOff());
+    this.returnWhenQueued = cache.config().returnWhenQueued();
+    this.invalidations = new Invalidations(cache, flights);
     this.order = new WriteOrder(engine);
   }
 
-  /** The writes that closing has to wait for. */
-  List<CompletableFuture<@Nullable Void>> pending() {
-    return new ArrayList<>(pending.values());
+  /** Replays the queue, and once more after the writes in progress, which may add to it. */
+  CompletableFuture<?> drain() {
+    CompletableFuture<?>[] writes = pending.values().toArray(CompletableFuture[]::new);
+    CompletableFuture<Void> replayed = invalidations.flush();
+    return writes.length == 0
+        ? replayed
+        : CompletableFuture.allOf(replayed, CompletableFuture.allOf(writes))
+            .handle((nothing, failed) -> true)
+            .thenCompose(ended -> invalidations.flush());
   }
 
-  /** Starts a write unless the engine is closed or overloaded, and returns the caller's future. */
+  /** Fails the remaining writes once the store is closed. */
+  void close() {
+    for (CompletableFuture<@Nullable Void> write : new ArrayList<>(pending.values())) {
+      write.completeExceptionally(
+          new StoreException("closed before the store confirmed the write", null, true));
+    }
+    invalidations.close();
+  }
+
+  /**
+   * Starts a write unless the engine is closed or overloaded, and returns the caller's future.
+   *
+   * @param queue queues the invalidation of a write that is rejected as overload
+   */
   private CompletableFuture<@Nullable Void> start(
       String verb,
       Object target,
       boolean blocking,
+      Runnable queue,
       Consumer<CompletableFuture<@Nullable Void>> write) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     long id = ids.incrementAndGet();
@@ -80,6 +100,9 @@ final class Changes {
           new PaddockClosedException("closed: can't " + verb + " " + target));
     }
     if (done.isDone() || (!blocking && !engine.admit(name, done, 1))) {
+      if (!engine.isClosed()) {
+        queue.run();
+      }
       pending.remove(id);
       return done;
     }
@@ -118,6 +141,7 @@ final class Changes {
         "store",
         key,
         blocking,
+        () -> invalidations.queueKey(key, true),
         done -> {
           EntryFactory.Origin now =
               new EntryFactory.Origin(
@@ -143,10 +167,29 @@ final class Changes {
                           new StoreException(
                               "the store failed an earlier write to this key", null, false));
                     } else {
-                      sendPut(key, entry, ttl.hardMillis(), PUT_RETRIES, () -> {}, then);
+                      afterReplay(
+                          key,
+                          then,
+                          () -> sendPut(key, entry, ttl.hardMillis(), PUT_RETRIES, () -> {}, then));
                     }
                   }));
         });
+  }
+
+  /** Keeps a queued invalidation from removing the value of a later put. */
+  private void afterReplay(StoreKey key, StoreCallback<PutOutcome> then, Runnable put) {
+    cache
+        .policy()
+        .pending()
+        .replayKey(
+            key,
+            error -> {
+              if (error == null) {
+                put.run();
+              } else {
+                then.accept(null, error);
+              }
+            });
   }
 
   private void sendPut(
@@ -186,14 +229,15 @@ final class Changes {
       return;
     }
     // Whatever is stored now is not what the caller wanted.
-    gateway.call(
-        name,
-        "INVALIDATE",
+    invalidations.key(
         key,
-        () -> gateway.store().invalidate(key, holdOffMillis),
-        (nothing, failed) -> {
-          flights.detach(key);
+        true,
+        failed -> {
           next.accept(failed == null);
+          if (returnWhenQueued && (failed == null || failed.queued())) {
+            done.complete(null);
+            return;
+          }
           String what =
               error != null
                   ? error.getMessage()
@@ -209,23 +253,33 @@ final class Changes {
                       + "; the key "
                       + (failed == null
                           ? "was invalidated instead"
-                          : "could not be invalidated either: call invalidate again"),
+                          : "could not be invalidated either: " + failed.advice("invalidate")),
                   error,
                   failed != null && error != null && error.mayHaveHappened()));
         });
   }
 
   CompletableFuture<@Nullable Void> invalidate(StoreKey key, boolean blocking) {
-    return start(
-        "invalidate", key, blocking, done -> order.submit(key, blocking, outdate(key, true, done)));
+    return submit(key, true, blocking, returnWhenQueued);
+  }
+
+  /** Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. */
+  CompletableFuture<@Nullable Void> invalidateConfirmed(StoreKey key) {
+    return submit(key, true, false, false);
   }
 
   CompletableFuture<@Nullable Void> expire(StoreKey key, boolean blocking) {
+    return submit(key, false, blocking, returnWhenQueued);
+  }
+
+  private CompletableFuture<@Nullable Void> submit(
+      StoreKey key, boolean hard, boolean blocking, boolean acceptQueued) {
     return start(
         "invalidate",
         key,
         blocking,
-        done -> order.submit(key, blocking, outdate(key, false, done)));
+        () -> invalidations.queueKey(key, hard),
+        done -> order.submit(key, blocking, outdate(key, hard, acceptQueued, done)));
   }
 
   CompletableFuture<@Nullable Void> invalidateAll(List<StoreKey> keys) {
@@ -243,24 +297,21 @@ final class Changes {
         "invalidate keys of cache",
         name,
         false,
+        () -> keys.forEach(key -> invalidations.queueKey(key, true)),
         done -> {
           for (StoreKey key : keys) {
             CompletableFuture<@Nullable Void> one = new CompletableFuture<>();
             results.put(key, one);
-            order.defer(key, outdate(key, true, one));
+            order.defer(key, outdate(key, true, returnWhenQueued, one));
           }
           var unused = bulk.begin().whenComplete((nothing, error) -> complete(done, error));
         });
   }
 
   private WriteOrder.Write outdate(
-      StoreKey key, boolean hard, CompletableFuture<@Nullable Void> done) {
+      StoreKey key, boolean hard, boolean acceptQueued, CompletableFuture<@Nullable Void> done) {
     flights.detach(key);
-    Supplier<CompletionStage<Void>> send =
-        () ->
-            hard
-                ? gateway.store().invalidate(key, holdOffMillis)
-                : gateway.store().expire(key, holdOffMillis);
+    // Merged writes share this result, and each decides for itself whether queued is enough.
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     var unused =
         result.whenComplete(
@@ -268,81 +319,70 @@ final class Changes {
               if (error == null) {
                 cache.events().invalidated(key, hard);
               }
-              complete(done, error);
+              finish(
+                  done,
+                  (Invalidations.Failure) error,
+                  acceptQueued,
+                  () -> (hard ? "invalidating " : "expiring ") + key);
             });
     return new WriteOrder.Write(
         hard ? WriteOrder.Kind.INVALIDATE : WriteOrder.Kind.EXPIRE,
         result,
         (outage, next) ->
-            gateway.call(
-                name,
-                hard ? "INVALIDATE" : "EXPIRE",
+            invalidations.key(
                 key,
-                send,
-                (nothing, error) -> {
-                  flights.detach(key);
-                  next.accept(error == null);
-                  if (error == null) {
-                    result.complete(null);
-                  } else {
-                    result.completeExceptionally(
-                        failure((hard ? "invalidating " : "expiring ") + key, error));
-                  }
+                hard,
+                failure -> {
+                  next.accept(failure == null);
+                  complete(result, failure);
                 }));
   }
 
-  /**
-   * Invalidates a tag, or the whole cache if {@code tag} is null.
-   *
-   * @param method what the user called, for messages
-   */
-  CompletableFuture<@Nullable Void> raise(
-      Barriers barriers, String label, @Nullable String tag, String method) {
-    BarrierRequest request = barriers.request(label);
-    long sentNanos = engine.env().nanoTime();
+  /** Invalidates a tag, or the whole cache if {@code tag} is null. */
+  CompletableFuture<@Nullable Void> raise(Barriers barriers, String label, @Nullable String tag) {
+    return raise(barriers, label, tag, returnWhenQueued);
+  }
+
+  private CompletableFuture<@Nullable Void> raise(
+      Barriers barriers, String label, @Nullable String tag, boolean acceptQueued) {
+    Supplier<String> what =
+        () -> (tag == null ? "clear" : "invalidateTag of " + tag) + " of cache " + name;
     return start(
         "invalidate",
-        request.key(),
+        barriers.keyOf(label),
         false,
+        () -> invalidations.queueTag(barriers, label, tag),
         done ->
-            gateway.call(
-                name,
-                "RAISE",
-                request.key(),
-                () -> gateway.store().raiseBarrier(request),
-                (@Nullable Long millis, @Nullable StoreException error) -> {
-                  if (millis != null) {
-                    barriers.tell(label, millis, sentNanos);
-                  }
-                  // After the timestamp is known, so that what is kept from now on was checked
-                  // against it.
-                  cache.local().raised(label, millis == null ? 0 : millis);
-                  if (error == null) {
-                    cache.events().tagInvalidated(request.key(), tag);
-                    engine.schedule(() -> done.complete(null), Barriers.SETTLING_NANOS);
-                  } else {
-                    done.completeExceptionally(
-                        failure(
-                            method + (tag == null ? "" : " of " + tag) + " of cache " + name,
-                            error));
-                  }
-                }));
+            invalidations.tag(
+                barriers, label, tag, failure -> finish(done, failure, acceptQueued, what)));
   }
 
-  private static StoreException failure(String what, StoreException error) {
-    return new StoreException(
-        what
-            + (error.mayHaveHappened() ? " may not have happened: " : " did not happen: ")
-            + error.getMessage()
-            + "; call it again",
-        error,
-        error.mayHaveHappened());
+  /** Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. */
+  CompletableFuture<@Nullable Void> raiseConfirmed(
+      Barriers barriers, String label, @Nullable String tag) {
+    return raise(barriers, label, tag, false);
+  }
+
+  private static void finish(
+      CompletableFuture<@Nullable Void> done,
+      Invalidations.@Nullable Failure failure,
+      boolean acceptQueued,
+      Supplier<String> what) {
+    complete(
+        done,
+        failure == null || (acceptQueued && failure.queued())
+            ? null
+            : failure.describe(what.get()));
   }
 
   /** Waits for a blocking write, which stays ahead of later ones if the wait is interrupted. */
-  void awaitInOrder(Supplier<StoreKey> key, CompletableFuture<@Nullable Void> done, String doing) {
+  void awaitInOrder(
+      Supplier<StoreKey> key,
+      CompletableFuture<@Nullable Void> done,
+      String doing,
+      Runnable onInterrupt) {
     try {
-      await(done, doing);
+      await(done, doing, onInterrupt);
     } catch (PaddockInterruptedException e) {
       order.waitFor(key.get(), done);
       throw e;
@@ -350,11 +390,12 @@ final class Changes {
   }
 
   /** Waits for a change as a blocking method does. */
-  static void await(CompletableFuture<@Nullable Void> done, String doing) {
+  static void await(CompletableFuture<@Nullable Void> done, String doing, Runnable onInterrupt) {
     try {
       done.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      onInterrupt.run();
       throw new PaddockInterruptedException(
           "interrupted while " + doing + "; it may have happened", e);
     } catch (ExecutionException e) {

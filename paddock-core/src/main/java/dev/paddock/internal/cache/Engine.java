@@ -12,7 +12,6 @@ import dev.paddock.CacheProblem;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockListener;
 import dev.paddock.PaddockState;
-import dev.paddock.StoreException;
 import dev.paddock.internal.Events;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.load.Flight;
@@ -176,7 +175,13 @@ public final class Engine {
 
   /** Releases leases and finishes writes at JVM shutdown. Other hooks can still use the caches. */
   public void closeOnShutdown() {
-    Thread thread = new Thread(() -> await(drain(false)), "paddock-shutdown");
+    Thread thread =
+        new Thread(
+            () -> {
+              await(drain(false));
+              caches.values().forEach(cache -> cache.changes.invalidations.logLost());
+            },
+            "paddock-shutdown");
     hook.set(thread);
     Runtime.getRuntime().addShutdownHook(thread);
   }
@@ -253,11 +258,11 @@ public final class Engine {
     return done;
   }
 
-  /** Releases all leases and waits, for a bounded time, for the pending writes. */
+  /** Releases all leases and waits, for a bounded time, for pending writes and one last replay. */
   private CompletableFuture<@Nullable Void> drain(boolean close) {
     List<CompletableFuture<?>> work = new ArrayList<>();
     flights(null).forEach(flight -> work.add(flight.stop(close)));
-    caches.values().forEach(cache -> work.addAll(cache.changes.pending()));
+    caches.values().forEach(cache -> work.add(cache.changes.drain()));
     CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
     Environment.Timer limit =
         context.schedule(
@@ -281,18 +286,7 @@ public final class Engine {
   private void closeStore(CompletableFuture<@Nullable Void> done) {
     try {
       gateway.close();
-      caches
-          .values()
-          .forEach(
-              cache ->
-                  cache
-                      .changes
-                      .pending()
-                      .forEach(
-                          write ->
-                              write.completeExceptionally(
-                                  new StoreException(
-                                      "closed before the store confirmed the write", null, true))));
+      caches.values().forEach(cache -> cache.changes.close());
       env.close();
       done.complete(null);
     } catch (RuntimeException | Error e) {

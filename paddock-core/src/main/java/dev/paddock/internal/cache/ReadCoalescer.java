@@ -126,11 +126,16 @@ final class ReadCoalescer<K, V> {
   private void send(Slot<K, V> slot, Call<K, V> first, boolean here) {
     StoreKey key = first.storeKey;
     long sentNanos = gateway.nanoTime();
+    // After a replay, the GET is sent by a thread of the store, which must not block.
+    Thread caller = here ? Thread.currentThread() : null;
     gateway.ask(
         cache,
         "GET",
         key,
-        () -> here ? gateway.store().readHere(key) : gateway.store().read(key),
+        () ->
+            Thread.currentThread() == caller
+                ? gateway.store().readHere(key)
+                : gateway.store().read(key),
         (@Nullable ReadReply reply, @Nullable StoreException error) -> {
           if (reply instanceof ReadReply.Missing) {
             // Nothing of the caller's is to run before the next command, so no thread is woken for

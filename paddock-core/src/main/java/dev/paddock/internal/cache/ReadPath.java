@@ -308,7 +308,8 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().watch();
-    Barriers.Verdict verdict = policy.verdict(entry, call.startNanos, call.barred == entry);
+    Barriers.Verdict verdict =
+        policy.verdict(call.storeKey, entry, call.startNanos, call.barred == entry);
     if (verdict == Barriers.Verdict.OUTDATED) {
       events.outdated(call.storeKey);
       call.broken = entry;

@@ -10,6 +10,7 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.CallOptions;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.store.PendingInvalidations;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -23,6 +24,7 @@ public final class EntryPolicy<V> {
   private final FillStore store;
   private final EntryCoder<V> coder;
   private final @Nullable Barriers barriers;
+  private final PendingInvalidations pending;
   private final long staleMillis;
   private final long keptMillis;
 
@@ -30,13 +32,19 @@ public final class EntryPolicy<V> {
       FillStore store,
       CacheConfiguration<?, V> config,
       EntryCoder<V> coder,
-      @Nullable Barriers barriers) {
+      @Nullable Barriers barriers,
+      PendingInvalidations pending) {
+    this.pending = pending;
     this.store = store;
     this.coder = coder;
     this.barriers = barriers;
     this.staleMillis =
         config.softLoadTimeout() == null ? Limits.millisRoundedUp(config.serveStaleFor()) : 0;
     this.keptMillis = Limits.millisRoundedUp(kept(config));
+  }
+
+  public PendingInvalidations pending() {
+    return pending;
   }
 
   /** How long a cache keeps values past their TTL. */
@@ -57,14 +65,20 @@ public final class EntryPolicy<V> {
   }
 
   /**
-   * Checks an entry against tag invalidations.
+   * Checks an entry against tag invalidations, and those that the replay queue had to drop.
    *
    * @param sinceNanos when the call began
    * @param checked whether the invalidation timestamps were just read for this call and entry
    */
-  public Barriers.Verdict verdict(StoredEntry entry, long sinceNanos, boolean checked) {
+  public Barriers.Verdict verdict(
+      StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
     if (barriers == null) {
-      return Barriers.Verdict.GOOD;
+      return pending.dropped().outdates(key, entry, sinceNanos)
+          ? Barriers.Verdict.OUTDATED
+          : Barriers.Verdict.GOOD;
+    }
+    if (pending.hasTag(entry.tags())) {
+      return Barriers.Verdict.UNKNOWN;
     }
     if (checked) {
       return barriers.isOutdated(entry) ? Barriers.Verdict.OUTDATED : Barriers.Verdict.GOOD;
@@ -74,12 +88,21 @@ public final class EntryPolicy<V> {
 
   /** Reads the invalidation timestamps that an unknown verdict lacks. */
   public void learn(StoredEntry entry, Consumer<@Nullable StoreException> then) {
-    requireNonNull(barriers).learn(entry.tags(), then);
+    pending.replayTags(
+        entry.tags(),
+        error -> {
+          if (error == null) {
+            requireNonNull(barriers).learn(entry.tags(), then);
+          } else {
+            then.accept(error);
+          }
+        });
   }
 
   /** Whether an entry may be decoded for a call, regardless of its age. */
-  public boolean isGood(StoredEntry entry, long sinceNanos, boolean checked) {
-    return mismatch(entry) == null && verdict(entry, sinceNanos, checked) == Barriers.Verdict.GOOD;
+  public boolean isGood(StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
+    return mismatch(entry) == null
+        && verdict(key, entry, sinceNanos, checked) == Barriers.Verdict.GOOD;
   }
 
   public boolean isFresh(StoreKey key, StoredEntry entry) {
@@ -105,10 +128,8 @@ public final class EntryPolicy<V> {
   }
 
   /** The stale value for a loader to look at; null if it can't be used. */
-  public @Nullable V decodeStale(StoredEntry entry) {
-    if (entry.negative()
-        || mismatch(entry) != null
-        || (barriers != null && barriers.isOutdated(entry))) {
+  public @Nullable V decodeStale(StoreKey key, long sinceNanos, StoredEntry entry) {
+    if (entry.negative() || !isGood(key, entry, sinceNanos, true)) {
       return null;
     }
     try {
@@ -121,6 +142,6 @@ public final class EntryPolicy<V> {
 
   /** Whether callers that came while a value was loaded may share it, as far as barriers go. */
   public boolean mayShare(List<String> tags, long loadStartMillis) {
-    return barriers == null || barriers.mayShare(tags, loadStartMillis);
+    return barriers == null || (!pending.hasTag(tags) && barriers.mayShare(tags, loadStartMillis));
   }
 }

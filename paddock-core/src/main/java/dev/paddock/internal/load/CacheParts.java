@@ -15,6 +15,7 @@ import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.entry.LocalState;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
+import dev.paddock.internal.store.PendingInvalidations;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +54,12 @@ public record CacheParts<K, V>(
         space,
         coder,
         barriers,
-        new EntryPolicy<>(engine.gateway().store(), config, coder, barriers),
+        new EntryPolicy<>(
+            engine.gateway().store(),
+            config,
+            coder,
+            barriers,
+            new PendingInvalidations(engine, config, space.prefix())),
         new EntryFactory(engine, config, coder.schemaVersion(), barriers, space),
         new LocalState<>(engine, config, events, space.prefix(), barriers),
         new EarlyRefresh(engine.env(), engine.events(), config));

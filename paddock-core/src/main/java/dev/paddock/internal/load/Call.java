@@ -160,7 +160,7 @@ public abstract class Call<K, V> {
   public abstract boolean blocks();
 
   boolean canUse(EntryPolicy<V> policy, StoredEntry entry) {
-    return policy.isGood(entry, startNanos, barred == entry);
+    return policy.isGood(storeKey, entry, startNanos, barred == entry);
   }
 
   /** Whether an entry that is due for a refresh answers this call immediately. */

@@ -140,7 +140,7 @@ final class LoadAttempt<K, V> {
             loader,
             lease,
             cache,
-            () -> replaced == null ? null : cache.policy().decodeStale(replaced),
+            () -> replaced == null ? null : cache.policy().decodeStale(key, startNanos, replaced),
             ended -> {
               if (ended.failure() == null) {
                 if (leads) {

@@ -145,6 +145,46 @@ public final class CacheEvents {
     }
   }
 
+  public void markerLost(StoreKey key) {
+    if (events.on()) {
+      events.emit(new CacheEvent.MarkerLost(cache, key.toString()));
+    }
+  }
+
+  public void invalidationQueued(StoreKey key) {
+    problems.report(
+        cache, Kind.INVALIDATIONS_QUEUED, this, "failed invalidations are queued for replay", null);
+    if (events.on()) {
+      events.emit(new CacheEvent.InvalidationQueued(cache, key.toString()));
+    }
+  }
+
+  public void invalidationReplayed(StoreKey key) {
+    if (events.on()) {
+      events.emit(new CacheEvent.InvalidationReplayed(cache, key.toString()));
+    }
+  }
+
+  public void invalidationOverflow(StoreKey key, boolean cleared) {
+    problems.report(
+        cache,
+        Kind.INVALIDATIONS_OVERFLOWED,
+        this,
+        "the replay queue overflowed, so "
+            + (cleared
+                ? "the whole cache will be cleared"
+                : "invalidations were dropped. This process reloads their keys, but others may serve the"
+                    + " old values until then or until they expire"),
+        null);
+    if (events.on()) {
+      events.emit(new CacheEvent.InvalidationOverflow(cache, key.toString(), cleared));
+    }
+  }
+
+  public void replayQueueEmpty() {
+    problems.resolve(cache, Kind.INVALIDATIONS_QUEUED, this);
+  }
+
   public void unstorable(StoreKey key, String cause) {
     problems.report(cache, Kind.VALUES_NOT_STORED, key, cause, null);
   }

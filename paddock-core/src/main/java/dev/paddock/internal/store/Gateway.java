@@ -17,9 +17,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -42,6 +44,7 @@ public final class Gateway {
   private final StoreHealth health;
   private final Events<CacheEvent> events;
   private final long timeoutMillis;
+  private final Map<String, PendingInvalidations> guards = new ConcurrentHashMap<>();
   private volatile @Nullable Long failedNanos;
   private volatile boolean stopped;
 
@@ -112,7 +115,7 @@ public final class Gateway {
               false),
           true);
     } else {
-      call(cache, operation, key, send, answer, late);
+      call(cache, operation, key, afterReplay(cache, key, send), answer, late);
     }
   }
 
@@ -157,7 +160,7 @@ public final class Gateway {
     Command<ReadReply> command = new Command<>(cache, "MGET", key, answer, null);
     command.extraTimeouts = Math.min(batchSize / KEYS_PER_EXTRA_TIMEOUT, MAX_EXTRA_TIMEOUTS);
     command.sentNanos = env.nanoTime();
-    send(command, reply);
+    send(command, afterReplay(cache, key, reply));
   }
 
   private <T> void send(Command<T> command, Supplier<CompletionStage<T>> send) {
@@ -174,7 +177,14 @@ public final class Gateway {
 
   /** Reads keys in one round trip; each stage is then passed to {@link #ask}. */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
-    List<StoreKey> asked = keys.stream().filter(key -> !breaker.isOpen(key)).toList();
+    List<PendingInvalidations> queues =
+        guards.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
+    List<StoreKey> asked =
+        keys.stream()
+            .filter(key -> !breaker.isOpen(key))
+            .filter(
+                key -> queues.isEmpty() || queues.stream().noneMatch(queue -> queue.hasKey(key)))
+            .toList();
     Map<StoreKey, CompletionStage<ReadReply>> replies = new HashMap<>();
     try {
       List<CompletionStage<ReadReply>> all = asked.isEmpty() ? List.of() : store.readAll(asked);
@@ -184,8 +194,8 @@ public final class Gateway {
     } catch (RuntimeException e) {
       return key -> CompletableFuture.failedFuture(e);
     }
-    // A key is missing here only if its circuit breaker has closed in the meantime.
-    return key -> replies.computeIfAbsent(key, store::read);
+    // A key is missing here if it had to wait for its circuit breaker or for a replay.
+    return key -> Objects.requireNonNullElseGet(replies.get(key), () -> store.read(key));
   }
 
   /** Reports a problem early if the store would not accept keys like this one. */
@@ -198,6 +208,21 @@ public final class Gateway {
                 health.failed(cache, "PROBE", key, asStoreException("PROBE", key, error), false);
               }
             });
+  }
+
+  /** Makes {@link #ask} and bulk reads replay a key's queued invalidation first. */
+  public void guard(String cache, PendingInvalidations pending) {
+    guards.putIfAbsent(cache, pending);
+  }
+
+  private <T> Supplier<CompletionStage<T>> afterReplay(
+      String cache, StoreKey key, Supplier<CompletionStage<T>> send) {
+    PendingInvalidations pending = guards.get(cache);
+    return pending == null || !pending.hasKey(key) ? send : () -> pending.afterReplay(key, send);
+  }
+
+  boolean isOpen(StoreKey key) {
+    return breaker.isOpen(key);
   }
 
   public int silentShards() {

@@ -24,7 +24,10 @@ public final class Problems {
   /** After this long without a recurrence, a success on any key or shard ends a problem. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A problem other than a store failure also ends after this long without a recurrence. */
+  /**
+   * A problem other than a store failure or a backlog also ends after this long without a
+   * recurrence.
+   */
   private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private record Id(String cache, Kind kind) {}
@@ -81,7 +84,9 @@ public final class Problems {
   public List<CacheProblem> current() {
     active.forEach(
         (id, last) -> {
-          if (!id.kind.isStoreFailure() && env.nanoTime() - last.nanos > EXPIRY_NANOS) {
+          if (!id.kind.isStoreFailure()
+              && id.kind != Kind.INVALIDATIONS_QUEUED
+              && env.nanoTime() - last.nanos > EXPIRY_NANOS) {
             resolve(id.cache, id.kind, last.subject);
           }
         });
@@ -119,6 +124,10 @@ public final class Problems {
           case REFRESH_FAILING ->
               "Callers get the old value until it expires. Check the loader and its source.";
           case OVERLOADED -> "Reduce concurrency, or check for a slow source.";
+          case INVALIDATIONS_QUEUED ->
+              "Other processes may serve the old values until Redis accepts them.";
+          case INVALIDATIONS_OVERFLOWED ->
+              "Raise maxQueuedInvalidations, or use the transactional outbox.";
         };
   }
 }

@@ -26,6 +26,9 @@ final class StoreHealth {
 
   void failed(
       String cache, String operation, StoreKey key, StoreException error, boolean timedOut) {
+    if (error.getCause() instanceof PendingInvalidations.ReplayFailure) {
+      return;
+    }
     boolean read = operation.equals("GET") || operation.equals("MGET");
     Kind kind =
         timedOut || (read && !isTag(key))

@@ -1,0 +1,294 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.cache;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.Limits;
+import dev.paddock.internal.entry.Barriers;
+import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.FlightTable;
+import dev.paddock.internal.store.Gateway;
+import dev.paddock.internal.store.PendingInvalidations;
+import dev.paddock.internal.store.PendingInvalidations.Target;
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.ReplayQueue;
+import dev.paddock.spi.StoreKey;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the invalidations of one cache and queues those that fail. A failure is queued before local
+ * copies are discarded, so that a concurrent read cannot bring the old value back.
+ */
+final class Invalidations {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+
+  /** An invalidation that the store has not confirmed. Callers get {@link #describe} instead. */
+  static final class Failure extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final StoreException error;
+    private final boolean queued;
+
+    Failure(StoreException error, boolean queued) {
+      super(null, error, false, false);
+      this.error = error;
+      this.queued = queued;
+    }
+
+    boolean queued() {
+      return queued;
+    }
+
+    StoreException describe(String what) {
+      String outcome = error.mayHaveHappened() ? " may not have happened: " : " did not happen: ";
+      return new StoreException(
+          what + outcome + error.getMessage() + "; " + advice("it"),
+          error,
+          error.mayHaveHappened());
+    }
+
+    String advice(String method) {
+      return queued
+          ? "queued for replay (call " + method + " again if you need confirmation)"
+          : "call " + method + " again";
+    }
+  }
+
+  private final CacheParts<?, ?> cache;
+  private final FlightTable<?, ?> flights;
+  private final Gateway gateway;
+  private final String name;
+  private final long holdOffMillis;
+  private final PendingInvalidations pending;
+  private final ReplayQueue<Target> queue;
+  private volatile boolean closed;
+
+  Invalidations(CacheParts<?, ?> cache, FlightTable<?, ?> flights) {
+    this.cache = cache;
+    this.flights = flights;
+    this.gateway = cache.engine().gateway();
+    this.name = cache.config().name();
+    this.holdOffMillis = Limits.millisRoundedUp(cache.config().holdOff());
+    this.pending = cache.policy().pending();
+    this.queue = pending.queue();
+  }
+
+  /** Removes a value, or makes it stale unless {@code hard}. */
+  void key(StoreKey key, boolean hard, Consumer<@Nullable Failure> then) {
+    sendKey(
+        key,
+        hard,
+        error -> {
+          if (error == null) {
+            flights.detach(key);
+          }
+          then.accept(error == null ? null : new Failure(error, queueKey(key, hard)));
+        });
+  }
+
+  /** Invalidates a tag, or the whole cache if {@code tag} is null. */
+  void tag(
+      Barriers barriers, String label, @Nullable String tag, Consumer<@Nullable Failure> then) {
+    sendTag(
+        barriers,
+        label,
+        tag,
+        error ->
+            then.accept(error == null ? null : new Failure(error, queueTag(barriers, label, tag))));
+  }
+
+  private void sendKey(StoreKey key, boolean hard, Consumer<@Nullable StoreException> then) {
+    Runnable dequeue = queue.supersede(new Target(key, false), rank(hard));
+    gateway.call(
+        name,
+        hard ? "INVALIDATE" : "EXPIRE",
+        key,
+        () ->
+            hard
+                ? gateway.store().invalidate(key, holdOffMillis)
+                : gateway.store().expire(key, holdOffMillis),
+        (nothing, error) -> {
+          if (error == null) {
+            confirmed(dequeue);
+          }
+          then.accept(error);
+        });
+  }
+
+  private void sendTag(
+      Barriers barriers,
+      String label,
+      @Nullable String tag,
+      Consumer<@Nullable StoreException> then) {
+    BarrierRequest request = barriers.request(label);
+    Runnable dequeue = queue.supersede(new Target(request.key(), true));
+    long sentNanos = gateway.nanoTime();
+    gateway.call(
+        name,
+        "RAISE",
+        request.key(),
+        () -> gateway.store().raiseBarrier(request),
+        (@Nullable Long millis, @Nullable StoreException error) -> {
+          if (millis == null) {
+            then.accept(error);
+            return;
+          }
+          barriers.tell(label, millis, sentNanos);
+          // After the timestamp is known, so that what is kept from now on was checked against it.
+          cache.local().raised(label, millis);
+          cache.events().tagInvalidated(request.key(), tag);
+          Runnable settled =
+              () -> {
+                confirmed(dequeue);
+                then.accept(null);
+              };
+          cache.engine().schedule(settled, Barriers.SETTLING_NANOS);
+        });
+  }
+
+  private void confirmed(Runnable dequeue) {
+    dequeue.run();
+    if (queue.isEmpty()) {
+      cache.events().replayQueueEmpty();
+    }
+  }
+
+  /** Returns whether the invalidation will be replayed. */
+  boolean queueKey(StoreKey key, boolean hard) {
+    boolean queued = offerKey(key, hard) || overflow(key);
+    flights.detach(key);
+    return report(key, queued);
+  }
+
+  /** Returns whether the invalidation will be replayed. */
+  boolean queueTag(Barriers barriers, String label, @Nullable String tag) {
+    StoreKey key = barriers.keyOf(label);
+    boolean queued = offerTag(barriers, label, tag) || overflow(key);
+    cache.local().raised(label, 0);
+    return report(key, queued);
+  }
+
+  /**
+   * Guards the next reads of a caller that stopped waiting. A full queue is no overflow yet,
+   * because the original command is still in progress.
+   */
+  void abandonKey(StoreKey key, boolean hard) {
+    offerKey(key, hard);
+    flights.detach(key);
+  }
+
+  /** As {@link #abandonKey}, for a tag or a clear. */
+  void abandonTag(String label, @Nullable String tag) {
+    offerTag(requireNonNull(cache.barriers()), label, tag);
+    cache.local().raised(label, 0);
+  }
+
+  private boolean offerTag(Barriers barriers, String label, @Nullable String tag) {
+    return queue.add(
+        new Target(barriers.keyOf(label), true), () -> replayTag(barriers, label, tag));
+  }
+
+  private boolean report(StoreKey key, boolean queued) {
+    if (queued) {
+      cache.events().invalidationQueued(key);
+      // A concurrent read may have replayed it already.
+      confirmed(() -> {});
+    }
+    // While closing there may be no further replay, so callers must not rely on one.
+    return queued && !cache.engine().isClosed();
+  }
+
+  private boolean offerKey(StoreKey key, boolean hard) {
+    gateway.guard(name, pending);
+    return queue.add(new Target(key, false), rank(hard), () -> replayKey(key, hard));
+  }
+
+  private static int rank(boolean hard) {
+    return hard ? 1 : 0;
+  }
+
+  private boolean overflow(StoreKey key) {
+    if (closed) {
+      return false;
+    }
+    Barriers barriers = cache.barriers();
+    boolean cleared =
+        barriers != null
+            && queue.replaceAll(
+                new Target(barriers.keyOf(Barriers.ALL), true),
+                () -> replayTag(barriers, Barriers.ALL, null));
+    if (!cleared) {
+      pending.dropped().add(key, other -> offerKey(other, true));
+    }
+    cache.events().invalidationOverflow(key, cleared);
+    return cleared;
+  }
+
+  private CompletionStage<?> replayKey(StoreKey key, boolean hard) {
+    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    sendKey(
+        key,
+        hard,
+        error -> {
+          if (error == null) {
+            cache.events().invalidated(key, hard);
+          }
+          replayed(key, error, done);
+        });
+    return done;
+  }
+
+  private CompletionStage<?> replayTag(Barriers barriers, String label, @Nullable String tag) {
+    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    sendTag(barriers, label, tag, error -> replayed(barriers.keyOf(label), error, done));
+    return done;
+  }
+
+  private void replayed(
+      StoreKey key, @Nullable StoreException error, CompletableFuture<@Nullable Void> done) {
+    if (error == null) {
+      cache.events().invalidationReplayed(key);
+      done.complete(null);
+    } else {
+      done.completeExceptionally(error);
+    }
+  }
+
+  int queued() {
+    return queue.size();
+  }
+
+  CompletableFuture<Void> flush() {
+    return queue.flush();
+  }
+
+  void close() {
+    closed = true;
+    queue.close();
+    logLost();
+  }
+
+  /** Logs counts only, because keys and tags may be personal data. */
+  void logLost() {
+    long tags = queue.targets().stream().filter(Target::tag).count();
+    int all = queue.size();
+    if (all > 0) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "Cache "
+              + name
+              + ": stopping with unconfirmed invalidations (keys: "
+              + (all - tags)
+              + ", tags or clears: "
+              + tags
+              + "). Their old values may be served until they expire.");
+    }
+  }
+}

@@ -1,0 +1,96 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.store;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.paddock.CacheConfiguration;
+import dev.paddock.internal.Limits;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers, in constant space, when invalidations did not fit into the replay queue. Keys are
+ * hashed into stripes, and an entry loaded before the last drop in its stripe counts as a miss. A
+ * collision costs one reload; all other keys remain hits.
+ */
+public final class DroppedKeys {
+  private static final int STRIPE_BITS = 16;
+  private static final int MAX_REQUEUED = 100_000;
+
+  /** The store's clock may run slower than ours by one part in this many. */
+  private static final int DRIFT = 1_000;
+
+  /** Times are in nanoseconds since {@code originNanos}; 0 means never. */
+  private record Table(
+      AtomicLongArray drops, Cache<StoreKey, Long> requeued, Predicate<StoreKey> requeue) {}
+
+  private final Gateway gateway;
+  private final long originNanos;
+  private final long marginMillis;
+
+  /** Created by the first drop and then kept, because a value can have any TTL. */
+  private final AtomicReference<@Nullable Table> table = new AtomicReference<>();
+
+  DroppedKeys(Gateway gateway, CacheConfiguration<?, ?> config) {
+    this.gateway = gateway;
+    this.originNanos = gateway.nanoTime() - 1;
+    this.marginMillis = Limits.millisRoundedUp(config.tagSkew().plus(config.holdOff()));
+  }
+
+  /**
+   * Records a drop.
+   *
+   * @param requeue queues the invalidation of any key, and returns whether there was room
+   */
+  public void add(StoreKey key, Predicate<StoreKey> requeue) {
+    Table current;
+    while ((current = table.get()) == null) {
+      table.compareAndSet(
+          null,
+          new Table(
+              new AtomicLongArray(1 << STRIPE_BITS),
+              Caffeine.newBuilder().maximumSize(MAX_REQUEUED).executor(Runnable::run).build(),
+              requeue));
+    }
+    current.drops.accumulateAndGet(stripe(key), now(), Math::max);
+  }
+
+  /** Whether an entry, read by a call that began at {@code sinceNanos}, may predate a drop. */
+  public boolean outdates(StoreKey key, StoredEntry entry, long sinceNanos) {
+    Table current = table.get();
+    long droppedAt = current == null ? 0 : current.drops.get(stripe(key));
+    if (current == null || droppedAt == 0) {
+      return false;
+    }
+    if (entry.loadStartMillis() == 0) {
+      // An adopted value has no load time, so its key is invalidated once instead.
+      Long requeuedAt = current.requeued.getIfPresent(key);
+      if (requeuedAt != null && requeuedAt > droppedAt) {
+        return sinceNanos - originNanos <= requeuedAt;
+      }
+      if (current.requeue.test(key)) {
+        current.requeued.put(key, now());
+      }
+      return true;
+    }
+    // Ages are compared because the store's clock may have been unknown at the drop.
+    long dropAge = (now() - droppedAt) / 1_000_000L;
+    long entryAge = gateway.store().nowMillis(key) - entry.loadStartMillis();
+    return entryAge >= dropAge - dropAge / DRIFT - marginMillis;
+  }
+
+  private long now() {
+    return gateway.nanoTime() - originNanos;
+  }
+
+  private static int stripe(StoreKey key) {
+    return (key.hashCode() * 0x9E3779B9) >>> (Integer.SIZE - STRIPE_BITS);
+  }
+}

@@ -1,0 +1,130 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.store;
+
+import dev.paddock.CacheConfiguration;
+import dev.paddock.StoreException;
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.ReplayQueue;
+import dev.paddock.spi.StoreKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The failed invalidations of one cache, which reads consult before they trust the store. */
+public final class PendingInvalidations {
+  /** The key of a value or, if {@code tag} is set, of an invalidation timestamp. */
+  public record Target(StoreKey key, boolean tag) {}
+
+  private final Gateway gateway;
+  private final byte[] space;
+  private final ReplayQueue<Target> queue;
+  private final DroppedKeys dropped;
+
+  public PendingInvalidations(EngineContext engine, CacheConfiguration<?, ?> config, byte[] space) {
+    this.gateway = engine.gateway();
+    this.space = space;
+    // Tags are retried apart from keys, because a full store or an ACL may refuse only one kind.
+    this.queue =
+        new ReplayQueue<>(
+            engine.env(),
+            config.maxQueuedInvalidations(),
+            target -> List.of(engine.gateway().store().shardOf(target.key), target.tag));
+    this.dropped = new DroppedKeys(gateway, config);
+  }
+
+  public ReplayQueue<Target> queue() {
+    return queue;
+  }
+
+  public DroppedKeys dropped() {
+    return dropped;
+  }
+
+  boolean hasKey(StoreKey key) {
+    return !queue.isEmpty() && queue.contains(new Target(key, false));
+  }
+
+  /** Sends a command once the key's queued invalidation, if any, has succeeded. */
+  <T> CompletionStage<T> afterReplay(StoreKey key, Supplier<CompletionStage<T>> send) {
+    return queue
+        .replay(new Target(key, false))
+        .handle(
+            (nothing, error) ->
+                error == null
+                    ? send.get()
+                    : CompletableFuture.<T>failedFuture(notReplayed(error, false)))
+        .thenCompose(reply -> reply);
+  }
+
+  /** Replays the key's queued invalidation, if any, and reports a failure. */
+  public void replayKey(StoreKey key, Consumer<@Nullable StoreException> then) {
+    replay(hasKey(key) ? List.of(new Target(key, false)) : List.of(), then);
+  }
+
+  /** Whether a clear, or the invalidation of one of these tags, is queued. */
+  public boolean hasTag(List<String> tags) {
+    return !queue.isEmpty() && !queuedTags(tags).isEmpty();
+  }
+
+  /** Replays what {@link #hasTag} found, and reports the first failure. */
+  public void replayTags(List<String> tags, Consumer<@Nullable StoreException> then) {
+    List<Target> targets = queue.isEmpty() ? List.of() : queuedTags(tags);
+    if (targets.stream().anyMatch(target -> gateway.isOpen(target.key))) {
+      then.accept(
+          new StoreException(
+              "an invalidation is still queued: the circuit breaker is open", null, false));
+      return;
+    }
+    replay(targets, then);
+  }
+
+  private void replay(List<Target> targets, Consumer<@Nullable StoreException> then) {
+    if (targets.isEmpty()) {
+      then.accept(null);
+      return;
+    }
+    CompletionStage<Void> all =
+        CompletableFuture.allOf(
+            targets.stream().map(queue::replay).toArray(CompletableFuture[]::new));
+    all.whenComplete(
+        (nothing, error) -> then.accept(error == null ? null : notReplayed(error, true)));
+  }
+
+  private List<Target> queuedTags(List<String> tags) {
+    List<Target> queued = new ArrayList<>();
+    // The clear comes last, because an overflow adds it before removing the tags.
+    for (int i = 0; i <= tags.size(); i++) {
+      Target target =
+          new Target(BarrierRequest.keyOf(space, i < tags.size() ? tags.get(i) : null), true);
+      if (queue.contains(target)) {
+        queued.add(target);
+      }
+    }
+    return queued;
+  }
+
+  /** A write inherits an unknown outcome, because the replay may have changed its key. */
+  private static StoreException notReplayed(Throwable wrapped, boolean write) {
+    Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();
+    return new StoreException(
+        "an invalidation is still queued: " + cause.getMessage(),
+        new ReplayFailure(cause),
+        write && cause instanceof StoreException failed && failed.mayHaveHappened());
+  }
+
+  /** Why a command was not sent. The replay has already reported its own problem. */
+  static final class ReplayFailure extends Exception {
+    private static final long serialVersionUID = 1;
+
+    ReplayFailure(Throwable cause) {
+      super(cause);
+    }
+  }
+}

@@ -1,0 +1,339 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spi;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bounded queue that retries idempotent commands, one per target, until they succeed. Every cache
+ * keeps its failed invalidations in one; it is public for integrations that bypass the engine.
+ *
+ * <p>Every 250 to 750 ms, each shard gets a batch of 64 commands, those with the fewest failures
+ * first. Further batches follow 10 ms apart until a whole batch fails. An empty queue has no timer.
+ * Thread-safe, and never blocks.
+ *
+ * @param <T> what a command applies to, such as a key
+ */
+public final class ReplayQueue<T> {
+  private static final int BATCH = 64;
+  private static final long BATCH_PAUSE_NANOS = 10_000_000L;
+  private static final long RETRY_NANOS = 500_000_000L;
+
+  /** Each add creates a new one, so that an attempt sent before the add cannot remove it. */
+  private final class Entry {
+    final T target;
+    final int rank;
+    final Supplier<? extends CompletionStage<?>> send;
+    final long sequence = added++;
+    long failures;
+    @Nullable CompletableFuture<@Nullable Void> attempt;
+
+    Entry(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
+      this.target = target;
+      this.rank = rank;
+      this.send = requireNonNull(send, "send");
+    }
+  }
+
+  private final Environment env;
+  private final int capacity;
+  private final Function<T, Object> shardOf;
+
+  /** Guards all changes to the queue and its entries. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final Map<T, Entry> entries = new ConcurrentHashMap<>();
+  private final Set<Object> busyShards = new HashSet<>();
+  private Environment.@Nullable Timer timer;
+  private long added;
+  private boolean closed;
+
+  /**
+   * Creates an empty queue.
+   *
+   * @param env timers and randomness
+   * @param capacity the maximum number of targets; at least 1
+   * @param shardOf groups targets that tend to fail together; groups never wait for each other
+   */
+  public ReplayQueue(Environment env, int capacity, Function<T, Object> shardOf) {
+    if (capacity < 1) {
+      throw new IllegalArgumentException("capacity must be at least 1, is " + capacity);
+    }
+    this.env = requireNonNull(env, "env");
+    this.capacity = capacity;
+    this.shardOf = requireNonNull(shardOf, "shardOf");
+  }
+
+  /**
+   * Queues a command, replacing any other for the same target.
+   *
+   * @param target what the command applies to
+   * @param send starts one attempt without blocking; its stage must eventually complete
+   * @return false if the queue is full or closed
+   */
+  public boolean add(T target, Supplier<? extends CompletionStage<?>> send) {
+    return add(target, 0, send);
+  }
+
+  /** As {@link #add(Object, Supplier)}, but a queued command of higher rank is repeated instead. */
+  public boolean add(T target, int rank, Supplier<? extends CompletionStage<?>> send) {
+    lock.lock();
+    try {
+      Entry old = entries.get(target);
+      if (closed || (old == null && entries.size() >= capacity)) {
+        return false;
+      }
+      entries.put(
+          target,
+          old != null && old.rank > rank
+              ? new Entry(target, old.rank, old.send)
+              : new Entry(target, rank, send));
+      updateTimer();
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Replaces all commands with one that covers them; returns false if the queue is closed. */
+  public boolean replaceAll(T target, Supplier<? extends CompletionStage<?>> send) {
+    lock.lock();
+    try {
+      if (closed) {
+        return false;
+      }
+      // Added first, so that readers never see an empty queue.
+      entries.put(target, new Entry(target, 0, send));
+      entries.keySet().removeIf(other -> !other.equals(target));
+      updateTimer();
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Prepares for a command that is about to be sent outside the queue.
+   *
+   * @param target what the command applies to
+   * @return to be run if the command succeeds; removes what was queued before this call
+   */
+  public Runnable supersede(T target) {
+    return supersede(target, 0);
+  }
+
+  /** As {@link #supersede(Object)}, but a queued command of higher rank stays. */
+  public Runnable supersede(T target, int rank) {
+    Entry entry = entries.get(target);
+    return entry == null || entry.rank > rank ? () -> {} : () -> ended(entry, true);
+  }
+
+  /** Returns whether nothing is queued. Takes no lock. */
+  public boolean isEmpty() {
+    return entries.isEmpty();
+  }
+
+  /** Returns whether a command for the target has yet to succeed. Takes no lock. */
+  public boolean contains(T target) {
+    return entries.containsKey(target);
+  }
+
+  /** Returns the number of queued targets. */
+  public int size() {
+    return entries.size();
+  }
+
+  /** Returns the queued targets in replay order. */
+  public List<T> targets() {
+    lock.lock();
+    try {
+      return entries.values().stream()
+          .sorted(
+              Comparator.<Entry>comparingLong(entry -> entry.failures)
+                  .thenComparingLong(entry -> entry.sequence))
+          .map(entry -> entry.target)
+          .toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Sends a target's command now, or joins the attempt in progress.
+   *
+   * @param target what the command applies to
+   * @return the outcome of the attempt; already complete if the target is not queued
+   */
+  public CompletableFuture<@Nullable Void> replay(T target) {
+    CompletableFuture<@Nullable Void> attempt = new CompletableFuture<>();
+    Entry entry;
+    lock.lock();
+    try {
+      entry = entries.get(target);
+      if (entry == null) {
+        attempt.complete(null);
+        return attempt;
+      }
+      if (entry.attempt != null) {
+        return entry.attempt.copy();
+      }
+      entry.attempt = attempt;
+    } finally {
+      lock.unlock();
+    }
+    CompletionStage<?> sent;
+    try {
+      sent = entry.send.get();
+    } catch (RuntimeException e) {
+      sent = CompletableFuture.failedFuture(e);
+    }
+    sent.whenComplete(
+        (reply, error) -> {
+          ended(entry, error == null);
+          if (error == null) {
+            attempt.complete(null);
+          } else {
+            attempt.completeExceptionally(error);
+          }
+        });
+    return attempt.copy();
+  }
+
+  private void ended(Entry entry, boolean succeeded) {
+    lock.lock();
+    try {
+      entry.attempt = null;
+      if (succeeded) {
+        entries.remove(entry.target, entry);
+        updateTimer();
+      } else {
+        entry.failures++;
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Replays the queue now and without pauses, giving up on a shard when a whole batch fails.
+   *
+   * @return completes normally when that has ended, whatever is left
+   */
+  public CompletableFuture<Void> flush() {
+    lock.lock();
+    try {
+      // An attempt in progress may have been lost before the store recovered.
+      entries.replaceAll(
+          (target, old) -> old.attempt == null ? old : new Entry(target, old.rank, old.send));
+    } finally {
+      lock.unlock();
+    }
+    List<CompletableFuture<?>> shards = new ArrayList<>();
+    for (List<T> targets : byShard().values()) {
+      CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+      shards.add(done);
+      sendBatch(targets, 0, 0, () -> done.complete(null));
+    }
+    return CompletableFuture.allOf(shards.toArray(CompletableFuture[]::new));
+  }
+
+  /** Stops retrying and accepting commands; returns how many have not succeeded. */
+  public int close() {
+    lock.lock();
+    try {
+      closed = true;
+      updateTimer();
+      return entries.size();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void updateTimer() {
+    boolean needed = !closed && !entries.isEmpty();
+    if (needed && timer == null) {
+      // Jittered, so that processes do not all retry together.
+      timer = schedule(this::retry, RETRY_NANOS / 2 + Math.floorMod(env.randomLong(), RETRY_NANOS));
+    } else if (!needed) {
+      cancelTimer();
+    }
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+  }
+
+  private Environment.@Nullable Timer schedule(Runnable task, long nanos) {
+    try {
+      return env.schedule(task, nanos);
+    } catch (RejectedExecutionException e) {
+      return null;
+    }
+  }
+
+  private void retry() {
+    Map<Object, List<T>> shards = byShard();
+    lock.lock();
+    try {
+      cancelTimer();
+      updateTimer();
+      shards.keySet().removeIf(shard -> !busyShards.add(shard));
+    } finally {
+      lock.unlock();
+    }
+    shards.forEach((shard, targets) -> sendBatch(targets, 0, BATCH_PAUSE_NANOS, () -> idle(shard)));
+  }
+
+  private void idle(Object shard) {
+    lock.lock();
+    try {
+      busyShards.remove(shard);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Map<Object, List<T>> byShard() {
+    Map<Object, List<T>> shards = new LinkedHashMap<>();
+    for (T target : targets()) {
+      shards.computeIfAbsent(shardOf.apply(target), shard -> new ArrayList<>()).add(target);
+    }
+    return shards;
+  }
+
+  private void sendBatch(List<T> targets, int from, long pauseNanos, Runnable done) {
+    int to = Math.min(targets.size(), from + BATCH);
+    List<CompletableFuture<?>> batch = new ArrayList<>();
+    targets.subList(from, to).forEach(target -> batch.add(replay(target)));
+    CompletionStage<Void> all = CompletableFuture.allOf(batch.toArray(CompletableFuture[]::new));
+    all.whenComplete(
+        (nothing, error) -> {
+          if (to == targets.size()
+              || batch.stream().allMatch(CompletableFuture::isCompletedExceptionally)
+              || schedule(() -> sendBatch(targets, to, pauseNanos, done), pauseNanos) == null) {
+            done.run();
+          }
+        });
+  }
+}

@@ -1,0 +1,86 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.Cache;
+import dev.paddock.StoreException;
+import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Failed invalidations reach a real Redis once it recovers. */
+final class ReplayIT extends ClientSuite {
+  private static final List<String> KEYS = List.of("invalidated", "expired", "put", "tagged");
+  private static RedisServerProcess server;
+  private Cache<String, String> observer;
+
+  @BeforeAll
+  static void start() {
+    server = RedisServerProcess.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  @BeforeEach
+  void fill() {
+    server.console().command("FLUSHALL");
+    observer = cache(server.uri()).tagLag(Duration.ZERO).build();
+    KEYS.forEach(key -> observer.put(key, "old", observer.options().tags(key)));
+  }
+
+  private void failChanges(Cache<String, String> cache) {
+    Stream.<Runnable>of(
+            () -> cache.invalidate("invalidated"),
+            () -> cache.expire("expired"),
+            () -> cache.put("put", "new"),
+            () -> cache.invalidateTag("tagged"))
+        .forEach(change -> assertThatThrownBy(change::run).isInstanceOf(StoreException.class));
+    assertThat(KEYS).map(observer::getIfPresent).containsOnly("old");
+    assertThat(KEYS).map(key -> cache.get(key, k -> "new")).containsOnly("new");
+  }
+
+  @Test
+  void rejectedWrites_areReplayedBeforeTheNextRead() {
+    Cache<String, String> cache = cache(server.uri()).tagLag(Duration.ZERO).build();
+    server.console().command("CONFIG", "SET", "min-replicas-to-write", 1);
+    try {
+      failChanges(cache);
+    } finally {
+      server.console().command("CONFIG", "SET", "min-replicas-to-write", 0);
+    }
+    assertThat(KEYS).map(key -> cache.get(key, k -> "new")).containsOnly("new");
+    until(() -> cache.queuedInvalidations() == 0);
+    assertThat(KEYS).map(observer::getIfPresent).doesNotContain("old");
+  }
+
+  @Test
+  @Tag("ci")
+  void lostConnection_isFollowedByAReplayWithoutTraffic() {
+    FaultProxy proxy = closing(FaultProxy.to(server.port()));
+    Cache<String, String> cache =
+        strings(paddock(client.store(proxy.uri()), Duration.ofSeconds(1)))
+            .tagLag(Duration.ZERO)
+            .build();
+    proxy.refuse(true);
+    proxy.reset();
+    failChanges(cache);
+    proxy.refuse(false);
+    until(() -> cache.queuedInvalidations() == 0);
+    assertThat(KEYS).map(observer::getIfPresent).doesNotContain("old");
+  }
+}
