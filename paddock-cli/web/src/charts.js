@@ -290,7 +290,7 @@ export class Lanes {
       (l) => l.lane === lane.lane && this.model.time(l.began) <= t && (!l.ended || this.model.time(l.ended) > t),
     ).length;
     const waiting = lastBefore(this.model.waiting(lane.lane), t);
-    const parts = /^p\d/.test(lane.lane) ? [`${running} loading, ${waiting} callers without an answer`] : [];
+    const parts = /^p\d/.test(lane.lane) ? [`${running} loading, ${waiting} callers waiting`] : [];
     if (near && near.d <= reach) parts.push(describe(near.m));
     this.onReadout(`${milliseconds(t)}, ${lane.name}${parts.length ? ': ' : ''}${parts.join('; ')}`);
   }

@@ -81,7 +81,7 @@ class Side {
       tabindex: 0,
       role: 'group',
       'aria-roledescription': 'chart of lanes',
-      'aria-label': `Run ${upper}: what happened in each process. Left and right arrow keys go from sign to sign.`,
+      'aria-label': `Run ${upper}: what happened in each process. Left and right arrow keys move between events.`,
     });
     this.readout = h('p', { class: 'readout', 'aria-live': 'polite' });
     this.sourceElement = h('div', { class: 'plot' });
@@ -90,7 +90,7 @@ class Side {
     this.details = h(
       'details',
       { ontoggle: () => this.fillMarks() },
-      h('summary', {}, 'All signs as a table'),
+      h('summary', {}, 'All events as a table'),
       this.marksTable,
     );
     this.lanesChart = chart('lanes', 'What happened in each process', [], this.lanesElement);
@@ -99,8 +99,8 @@ class Side {
       { class: 'charts', hidden: true },
       this.lanesChart,
       this.readout,
-      chart('source', 'Queries to the source', [key('load', 'begun per second'), key('line', 'running at once')], this.sourceElement),
-      chart('answers', 'Callers answered, by time since they asked', [], this.answersElement),
+      chart('source', 'Queries to the source', [key('load', 'started per second'), key('line', 'concurrent')], this.sourceElement),
+      chart('answers', 'Callers answered, by response time', [], this.answersElement),
       this.details,
     );
     this.element = h(
@@ -217,7 +217,7 @@ class Side {
     this.model = new RunModel({ ...this.settings }, reads(this.settings));
     this.verdict.hidden = true;
     this.charts.hidden = true;
-    this.say('Waiting for its turn.', 'busy');
+    this.say('Queued.', 'busy');
     this.readout.textContent = 'Point at a lane, or press the arrow keys in it.';
   }
 
@@ -247,7 +247,7 @@ class Side {
             'dl',
             { class: 'figures' },
             figure('loads', `${row.loads}`, 'loads'),
-            figure('at once', `${row.mostLoadsAtOnce}`, 'mostLoadsAtOnce'),
+            figure('concurrent', `${row.mostLoadsAtOnce}`, 'mostLoadsAtOnce'),
             figure('stale', `${row.staleAnswers}`, 'staleAnswers'),
             figure('wait p50', waits.p50, 'p50', 'ms'),
             figure('wait p99', waits.p99, 'p99', 'ms'),
@@ -299,7 +299,7 @@ class Side {
 }
 
 function planText(s) {
-  if (!reads(s)) return 'servers of its own';
+  if (!reads(s)) return 'dedicated servers';
   const parts = [`${s.processes} processes of ${s.callers} callers`, `load ${s.loadMillis} ms`, s.experiment === 'recipe' ? 'lock outlasts the load' : `lease ${s.leaseMillis} ms`, CHOICES.topology[s.topology]];
   if (s.experiment === 'free') {
     parts.push(CHOICES.strategy[s.strategy]);
@@ -445,7 +445,7 @@ function remember(side) {
   showHistory();
 }
 
-const COLUMNS = ['', 'experiment', 'loads', 'at once', 'stale', 'p50', 'p99', 'max', 'Redis cmds', 'expected', 'observed', 'met'];
+const COLUMNS = ['', 'experiment', 'loads', 'concurrent', 'stale', 'p50', 'p99', 'max', 'Redis cmds', 'expected', 'observed', 'met'];
 
 function showHistory() {
   const body = document.getElementById('history');
@@ -495,7 +495,7 @@ async function copyLink() {
   saveFragment();
   try {
     await navigator.clipboard.writeText(location.href);
-    note('The link to these settings is copied. After another start: ./paddock lab --settings, with the part after #.');
+    note('Link copied. After a restart, use ./paddock lab --settings, with the part after #.');
   } catch {
     note('The address of this page is the link to these settings.');
   }
@@ -669,7 +669,7 @@ function page() {
 /** Says what a link has that can't be, and runs it if it says so. */
 function begin(wanted) {
   saveFragment();
-  note(wanted.wrong.length ? `The link asks for what there is not: ${wanted.wrong.join(', ')}. The form shows what is taken instead.` : '', wanted.wrong.length > 0);
+  note(wanted.wrong.length ? `The link has invalid settings: ${wanted.wrong.join(', ')}. The form shows the values used instead.` : '', wanted.wrong.length > 0);
   if (wanted.run) runAll(['a', 'b']);
 }
 

@@ -88,8 +88,8 @@ export class RunModel {
     if (this.closed) return ['The lab has ended, and this run with it.', 'failed'];
     if (this.stopped) return ['Stopped.', 'stopped'];
     if (this.error) return [`Failed: ${this.error}`, 'failed'];
-    if (this.state === 'done') return [`Done in ${milliseconds(this.duration())}.${this.cut ? ' Too much happened to show all of it.' : ''}`, 'done'];
-    if (this.state === 'running') return [`Running${this.attempts > 1 ? `, attempt ${this.attempts}: the machine had held a process up` : ''}…`, 'busy'];
+    if (this.state === 'done') return [`Done in ${milliseconds(this.duration())}.${this.cut ? ' The event limit was reached; later events are not shown.' : ''}`, 'done'];
+    if (this.state === 'running') return [`Running${this.attempts > 1 ? `, attempt ${this.attempts}: a process stalled in the previous one` : ''}…`, 'busy'];
     return [this.progress || 'Starting Redis and the processes, if there are none yet.', 'busy'];
   }
 
@@ -197,7 +197,7 @@ export class RunModel {
     const sign = this.marks.find((m) => m.kind === 'lost' && m.lane === lease.lane && m.at === lease.lost);
     if (sign?.detail !== 'ran out') return;
     sign.kind = 'doubted';
-    sign.detail = 'ran out by the clock of its holder, but Redis renewed it';
+    sign.detail = 'expired by the clock of its holder, but Redis renewed it';
     lease.lost = 0;
   }
 

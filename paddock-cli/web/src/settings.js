@@ -28,7 +28,7 @@ export const CHOICES = {
   fault: {
     none: 'none',
     kill: 'kill the loader',
-    pause: 'stop the loader',
+    pause: 'pause the loader',
     invalidate: 'invalidate in mid-load',
     failover: 'kill the master',
     'clock-jump': 'clock jumps 20 s',
@@ -50,12 +50,12 @@ const KEYS = {
 
 /** What the settings are called where a link has one that can't be. */
 const NAMES = {
-  topology: 'arrangement of Redis',
+  topology: 'topology',
   processes: 'number of processes',
   callers: 'number of callers',
   loadMillis: 'load time',
   leaseMillis: 'lease',
-  waiting: 'way to wait',
+  waiting: 'wait policy',
 };
 
 const FREE_ONLY = ['strategy', 'release', 'waiting', 'fault'];

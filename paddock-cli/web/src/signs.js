@@ -3,11 +3,11 @@
 export const BARS = {
   load: 'loading from the source',
   failed: 'load failed, or cut off',
-  late: 'loading on, though its lock has run out',
-  waiting: 'callers without an answer',
+  late: 'still loading after its lock expired',
+  waiting: 'waiting callers',
   lease: 'lease held, a notch for each renewal',
   expiring: 'lease without its holder, until it expires',
-  dead: 'process stopped or killed',
+  dead: 'process paused or killed',
 };
 
 export const SIGNS = {
@@ -18,11 +18,11 @@ export const SIGNS = {
   unknown: { label: 'outcome unknown', color: '--ink-soft' },
   doubted: { label: 'lease in doubt, then renewed', color: '--ink-soft' },
   lost: { label: 'lease lost', color: '--refused' },
-  degraded: { label: 'told to retry later', color: '--ink' },
+  degraded: { label: 'given a retry time', color: '--ink' },
   invalidated: { label: 'invalidated', color: '--invalidated' },
   killed: { label: 'killed', color: '--ink' },
-  paused: { label: 'stopped', color: '--ink' },
-  resumed: { label: 'goes on, or replaced', color: '--ink' },
+  paused: { label: 'paused', color: '--ink' },
+  resumed: { label: 'resumed or replaced', color: '--ink' },
   moved: { label: 'clock or slot moved', color: '--invalidated' },
   freed: { label: 'lock freed', color: '--ink-soft' },
 };

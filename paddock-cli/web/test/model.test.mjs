@@ -27,8 +27,8 @@ test('what a link has that can not be is named, and stands at its default', () =
   assert.deepEqual(read('a=%%').wrong, ['experiment “%%” (A)']);
 });
 
-test('an arrangement of Redis that an experiment can not have is named, one that nobody asked for is not', () => {
-  assert.deepEqual(read('a=redlock&ta=cluster').wrong, ['arrangement of Redis “cluster” for “redlock” (A)']);
+test('an topology that an experiment can not have is named, one that nobody asked for is not', () => {
+  assert.deepEqual(read('a=redlock&ta=cluster').wrong, ['topology “cluster” for “redlock” (A)']);
   const killed = read('a=free&fa=failover');
   assert.deepEqual([killed.sides.a.topology, killed.wrong], ['sentinel', []]);
 });

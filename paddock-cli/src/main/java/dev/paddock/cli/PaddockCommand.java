@@ -65,8 +65,8 @@ public final class PaddockCommand implements Runnable {
     }
     if (!Arguments.areReadable(args)) {
       System.err.println(
-          "The arguments hold characters that Java can't read in this locale: set LC_ALL=C.UTF-8,"
-              + " or another locale with UTF-8 (locale -a lists them)");
+          "The arguments contain characters that Java can't read in this locale: set"
+              + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");
       System.exit(ExitCodes.USAGE);
     }
     // The commands report store failures themselves, and the demo and soak cause them on purpose.

@@ -60,7 +60,7 @@ public final class Opening<S> {
     } catch (StoreException e) {
       LOGGER.log(
           System.Logger.Level.WARNING,
-          "started without the store, which is tried again until it is there; "
+          "started without the store and will keep retrying; "
               + meanwhile
               + " until then: "
               + e.getMessage());
@@ -75,7 +75,7 @@ public final class Opening<S> {
     try {
       env.schedule(this::begin, pause);
     } catch (RejectedExecutionException e) {
-      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store was there", e);
+      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
     }
   }
 
@@ -84,7 +84,7 @@ public final class Opening<S> {
       // Opening blocks.
       env.executor().execute(this::tryOnce);
     } catch (RejectedExecutionException e) {
-      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store was there", e);
+      LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
     }
   }
 
@@ -99,7 +99,8 @@ public final class Opening<S> {
       String before = String.valueOf(requireNonNull(failure).getMessage());
       failure = e;
       if (!before.equals(e.getMessage())) {
-        LOGGER.log(System.Logger.Level.WARNING, "the store is still not there: " + e.getMessage());
+        LOGGER.log(
+            System.Logger.Level.WARNING, "the store is still unavailable: " + e.getMessage());
       }
       later();
       return;
@@ -109,7 +110,7 @@ public final class Opening<S> {
       return;
     } catch (RuntimeException e) {
       failure = new StoreException("the store can't be opened: " + e, e, false);
-      LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened, and is tried again", e);
+      LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened; retrying", e);
       later();
       return;
     }
@@ -126,7 +127,7 @@ public final class Opening<S> {
     if (late) {
       discard.accept(store);
     } else {
-      LOGGER.log(System.Logger.Level.INFO, "the store is there now");
+      LOGGER.log(System.Logger.Level.INFO, "the store is now available");
     }
   }
 

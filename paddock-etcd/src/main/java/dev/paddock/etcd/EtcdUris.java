@@ -73,7 +73,7 @@ final class EtcdUris {
     if (at >= 0) {
       int separator = rest.indexOf(':');
       if (separator <= 0 || separator > at) {
-        throw malformed("what stands before the '@' is not user:password");
+        throw malformed("the part before the '@' is not user:password");
       }
       user = decoded(rest.substring(0, separator));
       password = decoded(rest.substring(separator + 1, at));

@@ -113,14 +113,14 @@ final class Failures {
   }
 
   static StoreException givenUp(String name) {
-    return new StoreException("ACQUIRE of the lease " + name + " was given up", null, false);
+    return new StoreException("ACQUIRE of the lease " + name + " was abandoned", null, false);
   }
 
   static StoreException newLeader(String name) {
     return new StoreException(
         "EXTEND of the lease "
             + name
-            + ": etcd has a new leader, which may not have heard of it; extend it again",
+            + ": etcd has a new leader, which may have missed the extension; extend it again",
         null,
         true);
   }
@@ -129,7 +129,7 @@ final class Failures {
     return new StoreException(
         "EXTEND of the lease "
             + name
-            + ": the lease is there, but its etcd lease is not known yet or no more; extend it again",
+            + ": the key exists, but etcd does not recognize its lease ID; extend it again",
         null,
         true);
   }

@@ -235,7 +235,8 @@ public final class JacksonCodec<V> implements Codec<V> {
   @Override
   public V decode(byte[] payload) {
     if (payload.length == 0) {
-      throw new CodecException("an empty payload is no " + type.toCanonical() + " as JSON", null);
+      throw new CodecException(
+          "cannot decode " + type.toCanonical() + " from an empty payload", null);
     }
     if (isJsonNull(payload)) {
       throw new CodecException(
@@ -253,7 +254,8 @@ public final class JacksonCodec<V> implements Codec<V> {
           e);
     }
     if (value == null) {
-      throw new CodecException("the payload was decoded to null, no " + type.toCanonical(), null);
+      throw new CodecException(
+          "the payload was decoded to null instead of " + type.toCanonical(), null);
     }
     return value;
   }

@@ -71,14 +71,19 @@ final class Failures {
               + " of "
               + shown(key)
               + ": the server answered "
-              + MARK.matcher(message).replaceFirst("")
+              + withoutMark(message)
               + (READ_ONLY.matcher(message).find()
-                  ? "; it is a replica: connect to the primary, or by Sentinels, which know it"
+                  ? "; it is a replica: connect to the primary, directly or through Sentinel"
                   : ""),
           error,
           mayHaveHappened(message));
     }
     return new StoreException(operation + " of " + shown(key) + " failed", error, true);
+  }
+
+  /** Redis puts its own ERR before a script's error, which may already start with one. */
+  private static String withoutMark(String message) {
+    return MARK.matcher(message).replaceFirst("").replaceFirst("^ERR ERR ", "ERR ");
   }
 
   private static boolean mayHaveHappened(String message) {
@@ -92,15 +97,16 @@ final class Failures {
     if (error instanceof StoreException known) {
       return known;
     }
-    String why = error instanceof RedisReplyException ? ": the server answered " + text(error) : "";
+    String why =
+        error instanceof RedisReplyException
+            ? ": the server answered " + withoutMark(text(error))
+            : "";
     return new StoreException("the Redis store can't be opened" + why, error, false);
   }
 
   static StoreException undecodable(String operation, Object key, String why) {
     return new StoreException(
-        operation + " of " + shown(key) + ": the server's answer makes no sense, " + why,
-        null,
-        true);
+        operation + " of " + shown(key) + ": unexpected reply from the server, " + why, null, true);
   }
 
   static StoreException closed(String operation, Object key) {

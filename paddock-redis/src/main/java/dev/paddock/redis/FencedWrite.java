@@ -174,6 +174,6 @@ public final class FencedWrite {
         return new FenceOutcome.Rejected(token, last);
       }
     }
-    throw new IllegalArgumentException("the reply is none of the fenced write's");
+    throw new IllegalArgumentException("unexpected reply to a fenced write");
   }
 }

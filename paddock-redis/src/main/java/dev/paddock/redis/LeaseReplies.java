@@ -128,7 +128,7 @@ final class LeaseReplies {
     byte[] digits = reply.get(index);
     long value = digits.length == width ? Digits.decimal(digits, 0, width) : -1;
     if (value < 0) {
-      throw new Undecodable("part " + index + " of it is no number");
+      throw new Undecodable("part " + index + " is not a number");
     }
     return value;
   }
@@ -137,7 +137,7 @@ final class LeaseReplies {
   static long token(List<byte[]> reply, int index) throws Undecodable {
     long token = Digits.wide(reply.get(index));
     if (token < 0) {
-      throw new Undecodable("part " + index + " of it is no token");
+      throw new Undecodable("part " + index + " is not a token");
     }
     return token;
   }

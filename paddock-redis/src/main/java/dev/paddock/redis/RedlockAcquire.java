@@ -412,7 +412,7 @@ final class RedlockAcquire {
           server
               + ": "
               + (amnesia
-                  ? "may not vote, it has lost its memory or never had one"
+                  ? "may not vote, it lost its data or was never bootstrapped"
                   : failure != null
                       ? failure.getMessage()
                       : commit != null
@@ -432,9 +432,9 @@ final class RedlockAcquire {
                 + " are needed: "
                 + String.join("; ", each)
                 + (forgetful > group.size() - group.majority()
-                    ? ". That many do not come back by themselves: if this is the first start of"
-                        + " these servers, or too many of them were restarted at once, bootstrap"
-                        + " the group (LettuceRedis.redlock(...).bootstrap(...))"
+                    ? ". The group cannot recover by itself: if this is the first start of these"
+                        + " servers, or too many of them restarted together, bootstrap the group"
+                        + " (LettuceRedis.redlock(...).bootstrap(...))"
                     : ""),
             null,
             mayHold));

@@ -146,7 +146,7 @@ final class RedlockExtensions {
             new StoreException(
                 "EXTEND of the lease "
                     + name
-                    + ": no majority of the servers answered alike; "
+                    + ": no majority of the servers agreed; "
                     + extended
                     + " extended it, "
                     + lost

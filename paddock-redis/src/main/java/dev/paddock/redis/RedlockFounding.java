@@ -112,7 +112,9 @@ final class RedlockFounding {
 
   private static StoreException failure(String why) {
     return new StoreException(
-        "the group can't be bootstrapped: " + why + "; nothing is voted until it is", null, true);
+        "the group can't be bootstrapped: " + why + "; it grants no leases until it is",
+        null,
+        true);
   }
 
   private void judge(Map<RedlockServer, Counters> all) {
@@ -128,7 +130,11 @@ final class RedlockFounding {
     }
     if (all.size() < group.size()) {
       throw failure(
-          "of new servers all have to answer, but " + all.size() + " of " + group.size() + " did");
+          "all servers of a new group must answer, but "
+              + all.size()
+              + " of "
+              + group.size()
+              + " did");
     }
     all.forEach(
         (server, counters) -> {

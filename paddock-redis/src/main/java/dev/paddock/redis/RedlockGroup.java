@@ -45,11 +45,11 @@ final class RedlockGroup {
     Set<String> different = new HashSet<>(addresses);
     if (nodes.size() < SERVERS_MIN || nodes.size() > SERVERS_MAX) {
       throw new IllegalArgumentException(
-          "Redlock takes "
+          "Redlock needs "
               + SERVERS_MIN
               + " to "
               + SERVERS_MAX
-              + " independent servers, an odd number of them at best, not "
+              + " independent servers, preferably an odd number, not "
               + nodes.size());
     }
     if (different.size() < nodes.size()) {
@@ -173,9 +173,9 @@ final class RedlockGroup {
 
   private static String foreign(RedlockServer server) {
     return server
-        + " votes in a group with other servers, other names for them, or another longest lease:"
-        + " configure all clients alike; to change the group, stop all its clients and bootstrap it"
-        + " anew";
+        + " votes in a group with other servers, other names for them, or another"
+        + " longest lease: give all clients the same configuration; to change the"
+        + " group, stop all its clients and bootstrap it again";
   }
 
   CompletionStage<RedlockReplies.Readmit> readmit(RedlockServer server, byte[]... more) {

@@ -439,7 +439,7 @@ public final class RedlockLeaseStore implements LeaseStore {
               ? server.fault()
               : reply.standing() == Standing.VOTING
                   ? null
-                  : "may not vote: it has lost its memory, or never was in this group",
+                  : "may not vote: it lost its data, or was never in this group",
           lease.holder());
     }
 

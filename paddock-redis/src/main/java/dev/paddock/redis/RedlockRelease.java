@@ -92,7 +92,7 @@ final class RedlockRelease implements Round.Taker<Boolean> {
           new StoreException(
               "RELEASE of the lease "
                   + name
-                  + ": no majority of the servers answered alike; "
+                  + ": no majority of the servers agreed; "
                   + released
                   + " released it, "
                   + notOwner

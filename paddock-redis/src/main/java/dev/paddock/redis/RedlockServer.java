@@ -82,7 +82,7 @@ final class RedlockServer {
     return reply.thenAccept(
         micros -> {
           if (micros == null || micros < 0) {
-            throw new StoreException("the answer to TIME makes no sense", null, false);
+            throw new StoreException("unexpected reply to TIME", null, false);
           }
           ServerClocks clocks =
               new ServerClocks(

@@ -103,9 +103,7 @@ final class StoreOpening {
             }
             if (micros == null || micros < 0) {
               throw new StoreException(
-                  "the Redis store can't be opened: the answer to TIME makes no sense",
-                  null,
-                  false);
+                  "the Redis store can't be opened: unexpected reply to TIME", null, false);
             }
             long heard = environment.nanoTime();
             ServerClocks clocks =
@@ -128,9 +126,9 @@ final class StoreOpening {
   /** After what connecting has taken, if it was done before. */
   private static StoreException noAnswer(Duration left) {
     return new StoreException(
-        "the Redis store can't be opened: no answer in the "
+        "the Redis store can't be opened: no answer in the remaining "
             + left.toMillis()
-            + " ms that were left of the connect time-out; check the server, or raise the time-out",
+            + " ms of connectTimeout; check the server, or raise connectTimeout",
         null,
         false);
   }

@@ -29,7 +29,7 @@ final class Turns {
       try {
         next.run();
       } catch (RuntimeException | Error e) {
-        LOGGER.log(System.Logger.Level.ERROR, "a turn of a quorum's operation failed", e);
+        LOGGER.log(System.Logger.Level.ERROR, "a Redlock task failed", e);
       }
     } while (pending.decrementAndGet() != 0);
   }

@@ -111,7 +111,7 @@ final class RedisFillStoreTest {
                     environment,
                     new StoreOptions(Duration.ofMillis(20), Duration.ofSeconds(2))))
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("no answer in the 20 ms");
+        .hasMessageContaining("no answer in the remaining 20 ms");
     assertThat(transport.closes).isPositive();
   }
 
@@ -136,7 +136,7 @@ final class RedisFillStoreTest {
     assertThat(opening.toCompletableFuture()).isNotDone();
     environment.advanceMillis(1);
 
-    assertThat(failure(opening).getMessage()).contains("no answer in the 10000 ms");
+    assertThat(failure(opening).getMessage()).contains("no answer in the remaining 10000 ms");
     assertThat(transport.closes).isEqualTo(1);
     late.complete(1L);
     assertThat(environment.pendingTimers()).isZero();
@@ -506,8 +506,8 @@ final class RedisFillStoreTest {
     assertThat(failure.mayHaveHappened()).isEqualTo(may);
     assertThat(failure.getMessage())
         .contains("INVALIDATE of x:1")
-        .contains(answered.replaceFirst("(UNDONE|PARTIAL) ", ""))
-        .doesNotContain("UNDONE", "PARTIAL");
+        .contains(answered.replaceFirst("(UNDONE|PARTIAL) ", "").replace("ERR ERR", "ERR"))
+        .doesNotContain("UNDONE", "PARTIAL", "ERR ERR");
     assertThat(failure.getCause()).isInstanceOf(RedisReplyException.class);
   }
 
@@ -520,8 +520,7 @@ final class RedisFillStoreTest {
     assertThat(failure.getMessage())
         .isEqualTo(
             "EXPIRE of x:1: the server answered ERR READONLY You can't write against a read only"
-                + " replica.; it is a replica: connect to the primary, or by Sentinels, which know"
-                + " it");
+                + " replica.; it is a replica: connect to the primary, directly or through Sentinel");
   }
 
   @Test

@@ -66,8 +66,8 @@ final class Failures {
         operation
             + " of the lease "
             + name
-            + ": this process, or its connection, stood still for so long that its session may be"
-            + " about to time out; try again in a moment",
+            + ": this process or its connection stalled for so long that its session may be"
+            + " about to expire; try again in a moment",
         null,
         true);
   }

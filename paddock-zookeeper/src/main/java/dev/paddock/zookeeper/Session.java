@@ -127,7 +127,7 @@ final class Session {
             + path
             + ": ZooKeeper did not answer within "
             + commandTimeout.toMillis()
-            + " ms: it is slow, out of reach or without a majority, or commandTimeout too short",
+            + " ms: it is slow, unreachable or has no quorum, or commandTimeout is too short",
         null,
         true);
   }

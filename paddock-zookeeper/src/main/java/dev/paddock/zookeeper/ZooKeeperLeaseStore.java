@@ -200,7 +200,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (token == 0) {
       return failed(
           new StoreException(
-              "ACQUIRE of the lease " + request.name() + " is under way already", null, true));
+              "ACQUIRE of the lease " + request.name() + " is already in progress", null, true));
     }
     return extend(request.name(), request.owner(), token, request.leaseMillis())
         .thenApply(
@@ -262,7 +262,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     if (!own.hold(token, request.leaseMillis())) {
       onTimeOver(own);
       throw new StoreException(
-          "ACQUIRE of the lease " + request.name() + " was given up", null, true);
+          "ACQUIRE of the lease " + request.name() + " was abandoned", null, true);
     }
     if (valid <= 0) {
       throw Failures.silentSession("ACQUIRE", request.name());

@@ -71,8 +71,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
                 + this
                 + " can't be opened: no connection within "
                 + options.connectTimeout()
-                + "; check the address and that a majority of the servers runs, or raise the"
-                + " connect time-out",
+                + "; check the address and that a majority of the servers runs, or raise connectTimeout",
             null,
             false);
       }

@@ -63,7 +63,7 @@ final class ZooKeeperUris {
     if (at >= 0) {
       int separator = rest.indexOf(':');
       if (separator <= 0 || separator > at) {
-        throw malformed("what stands before the '@' is not user:password");
+        throw malformed("the part before the '@' is not user:password");
       }
       credentials =
           decoded(rest.substring(0, separator)) + ":" + decoded(rest.substring(separator + 1, at));

@@ -266,7 +266,7 @@ final class Advice {
     if (!isEarlyRefreshWorthIt()) {
       all.add(
           noticed(beta()) > NOTICED_MAX
-              ? "The key is asked for too seldom for early refresh: with it callers still meet "
+              ? "The key is read too rarely for early refresh: callers would still see "
                   + Spans.number(100 * noticed(beta()))
                   + " % of the expiries. Serve stale values where that is allowed."
               : "With early refresh more than a quarter of the TTL is lost: prefer serveStaleFor,"

@@ -201,9 +201,9 @@ public final class AdviseCommand implements Callable<Integer> {
       p99Seen = scrape.loadQuantile(name, 0.99);
       if (p99 == null && scrape.isBeyondBuckets(name, 0.99)) {
         notes.add(
-            "More than one load of 100 took longer than the last bucket of the scrape, "
+            "More than 1 % of loads took longer than the last bucket of the scrape, "
                 + Spans.text(p99Seen)
-                + ": the real p99 is above that, and the lease too short. Give --load-p99.");
+                + ": the real p99 is higher, so the lease is too short. Pass --load-p99.");
       }
       if (Double.isNaN(p50Seen) && p50 == null) {
         throw wrong(

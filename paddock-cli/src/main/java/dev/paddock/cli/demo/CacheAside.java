@@ -81,10 +81,10 @@ abstract class CacheAside implements Reading {
     if (compares) {
       Long freed =
           redis.eval(RELEASE, ScriptOutputType.INTEGER, new String[] {lockKey(cell)}, token);
-      source.mark(cell, LOCK_FREED, freed == 1 ? "its own" : "no longer its own: kept");
+      source.mark(cell, LOCK_FREED, freed == 1 ? "its own" : "kept: it has another owner");
     } else {
       long freed = redis.del(lockKey(cell));
-      source.mark(cell, LOCK_FREED, freed == 1 ? "whoever owned it" : "there was none");
+      source.mark(cell, LOCK_FREED, freed == 1 ? "regardless of its owner" : "no lock existed");
     }
   }
 

@@ -60,15 +60,15 @@ final class Catalogue {
               "plain-del",
               Strategy.PLAIN_DEL,
               "lock by SET NX PX, shorter than the load, released by DEL",
-              settings -> "more than one load per lease: each late DEL frees the lock of another",
+              settings -> "more than one load per lease: each late DEL frees another holder's lock",
               Verdicts::plainDel),
           new UnsharedLoads(
               "token-release",
               Strategy.TOKEN_RELEASE,
               "lock by SET NX PX, shorter than the load, released by compare-and-delete",
               settings ->
-                  "at most one load per lease, and as many at once as leases fit into the longest"
-                      + " load, plus 1",
+                  "at most one load per lease; concurrency at most the longest load divided by"
+                      + " the lease, plus 1",
               Verdicts::tokenRelease),
           new OneQuestion(
               "paddock-wait",
@@ -85,7 +85,8 @@ final class Catalogue {
               "paddock-stale",
               Strategy.PADDOCK_STALE,
               "a lease that is shorter than the load, and callers that take a stale value",
-              settings -> "1 load, nobody waits: a stale value at once, or the refreshed one",
+              settings ->
+                  "1 load and no waiting: callers get the stale value immediately, or the refreshed one",
               (settings, loads, stale, result) ->
                   Verdicts.paddockStale(
                       settings.allCallers(),

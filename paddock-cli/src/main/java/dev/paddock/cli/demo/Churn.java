@@ -23,13 +23,12 @@ final class Churn implements Experiment {
 
   @Override
   public String summary() {
-    return "invalidated again and again, faster than loads end";
+    return "repeated invalidations, faster than loads complete";
   }
 
   @Override
   public String expected(Settings settings) {
-    return "each answer loaded after the last invalidate that returned before its call; nothing"
-        + " stored";
+    return "no caller gets a value loaded before an earlier invalidation; nothing is stored";
   }
 
   @Override

@@ -248,9 +248,7 @@ final class CommandMeter implements AutoCloseable {
   private static void refuseLoss(Set<String> lost) {
     if (!lost.isEmpty()) {
       throw new DemoException(
-          "the commands can't be counted: MONITOR at "
-              + String.join(", ", lost)
-              + " came to an end");
+          "the commands can't be counted: MONITOR at " + String.join(", ", lost) + " disconnected");
     }
   }
 

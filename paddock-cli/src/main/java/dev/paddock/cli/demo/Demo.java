@@ -112,7 +112,7 @@ final class Demo implements AutoCloseable {
       return clock ? OwnServers.startWithClock() : OwnServers.start(topology);
     } catch (DemoException e) {
       throw new DemoException(
-          "Redis can't be started (use another by --redis URI): " + e.getMessage(), e);
+          "Redis can't be started (use an existing one with --redis URI): " + e.getMessage(), e);
     }
   }
 
@@ -146,7 +146,7 @@ final class Demo implements AutoCloseable {
             ? settings.topology() == Topology.STANDALONE ? "" : settings.topology().description()
             : switch (redis.kind()) {
               case SERVER -> "";
-              case SENTINEL -> "a primary that Sentinels name";
+              case SENTINEL -> "a Sentinel-managed primary";
               case CLUSTER -> "a cluster";
             };
     return redis.version() + (arrangement.isEmpty() ? "" : " (" + arrangement + ")");
@@ -228,7 +228,7 @@ final class Demo implements AutoCloseable {
               + " of "
               + settings.repeat()
               + " times as expected; "
-              + (finding.verdict().met() ? "last: " : "first that was not: ")
+              + (finding.verdict().met() ? "last: " : "first failure: ")
               + observed;
     }
     return new Row(
@@ -286,7 +286,7 @@ final class Demo implements AutoCloseable {
     } catch (DemoException | RedisException e) {
       // Lettuce turns an interrupt into an exception of its own.
       if (Thread.interrupted() || Shutdown.comesSoon()) {
-        throw new InterruptedException("the demo is being ended");
+        throw new InterruptedException("the demo is shutting down");
       }
       // What the processes are at now is not known.
       fleet.destroy();
@@ -295,7 +295,7 @@ final class Demo implements AutoCloseable {
   }
 
   private void fillFleet() throws IOException, InterruptedException {
-    journal.begin("the start of the processes", START_LIMIT);
+    journal.begin("process startup", START_LIMIT);
     if (fleet.fill(settings.processes()).isEmpty()) {
       return;
     }

@@ -22,14 +22,14 @@ final class FailingSource implements Experiment {
 
   @Override
   public String summary() {
-    return "the aggregation fails for a while";
+    return "the source fails for a while";
   }
 
   @Override
   public String expected(Settings settings) {
-    return "the stale value, or else one clear failure, for all; one load per cool-down of "
+    return "every caller gets the stale value or a clear error; one load per failure backoff of "
         + COOL_DOWN_MILLIS
-        + " ms; fresh after recovery";
+        + " ms; fresh values after recovery";
   }
 
   @Override

@@ -61,7 +61,7 @@ final class Fleet implements AutoCloseable {
       }
     }
     journal.await(
-        "sign of life from all new processes",
+        "ready signal from all new processes",
         entries ->
             entries.stream().filter(entry -> entry.report() instanceof Report.Ready).count()
                     >= started.size()
@@ -74,7 +74,7 @@ final class Fleet implements AutoCloseable {
     starting.lock();
     try {
       if (killed) {
-        throw new DemoException("the processes have been ended");
+        throw new DemoException("the processes have been stopped");
       }
       WorkerProcess worker =
           WorkerProcess.start(

@@ -67,7 +67,7 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
 
   @Override
   public String summary() {
-    return "a run of your own choice";
+    return "a custom run";
   }
 
   private boolean isLock() {
@@ -89,7 +89,7 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
         ? "lock contention, no cache: 1 load at a time"
         : (loads == 1 ? "1 load" : loads + " loads at most")
             + " for all callers; each answered"
-            + (strategy == Strategy.PADDOCK_IMPATIENT ? ", or told when to retry" : "")
+            + (strategy == Strategy.PADDOCK_IMPATIENT ? ", or given a retry time" : "")
             + "; none too old";
   }
 
@@ -158,7 +158,7 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
         String killed = servers.killMaster(stage.valueKey(cell));
         stage.mark(Stage.SERVERS, "Killed", "master " + killed);
         servers.awaitStandIn();
-        stage.mark(Stage.SERVERS, "Promoted", "a replica has taken its place");
+        stage.mark(Stage.SERVERS, "Promoted", "a replica was promoted");
         stage.awaitContact(cell);
         stage.letGo();
         harm = new Harm(0, 0, killed);

@@ -181,7 +181,7 @@ final class Journal {
         if (left <= 0) {
           throw new DemoException(
               activity
-                  + " was given up after "
+                  + " timed out after "
                   + limitSeconds
                   + " s: still no "
                   + what

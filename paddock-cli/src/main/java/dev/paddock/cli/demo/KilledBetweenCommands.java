@@ -26,7 +26,7 @@ final class KilledBetweenCommands implements Experiment {
 
   @Override
   public String expected(Settings settings) {
-    return "locked for ever: no TTL, no caller gets a value within "
+    return "locked forever: no TTL, no caller gets a value within "
         + patienceMillis(settings)
         + " ms";
   }

@@ -18,7 +18,7 @@ final class KilledHolder implements Experiment {
 
   @Override
   public String summary() {
-    return "the process that loads is killed in mid-load (SIGKILL)";
+    return "the loading process is killed mid-load (SIGKILL)";
   }
 
   @Override

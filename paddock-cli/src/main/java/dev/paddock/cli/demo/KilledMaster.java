@@ -22,13 +22,13 @@ final class KilledMaster implements Experiment {
 
   @Override
   public String summary() {
-    return "the key's master is killed in mid-load (SIGKILL), and replaced";
+    return "the key's primary is killed mid-load (SIGKILL) and fails over";
   }
 
   @Override
   public String expected(Settings settings) {
-    return "all answered, by 1 load at a time in each process while Redis is away; once it is back,"
-        + " invalidated and asked again, by 1 load for all";
+    return "all callers answered; 1 load at a time per process during the outage; 1 load"
+        + " in total after recovery and an invalidation";
   }
 
   @Override
@@ -55,7 +55,7 @@ final class KilledMaster implements Experiment {
       String killed = servers.killMaster(stage.valueKey(cell));
       stage.mark(Stage.SERVERS, "Killed", "master " + killed);
       servers.awaitStandIn();
-      stage.mark(Stage.SERVERS, "Promoted", "a replica has taken its place");
+      stage.mark(Stage.SERVERS, "Promoted", "a replica was promoted");
       long replacedMicros = WallClock.micros();
       stage.awaitContact(cell);
       long awayMillis = TimeUnit.MICROSECONDS.toMillis(WallClock.micros() - replacedMicros);

@@ -77,8 +77,8 @@ public record LivePlan(
       FreeRun run = new FreeRun(toStrategy(), toFault());
       if (run.fault() == FreeRun.Fault.FAILOVER && !run.strategy().isPaddock()) {
         throw new IllegalArgumentException(
-            "fault: failover is tried with Paddock only, as the recipes' clients wait for the dead"
-                + " server; the strategy is \""
+            "fault: failover needs the Paddock strategy, because the recipes' clients"
+                + " wait for the dead server; the strategy is \""
                 + strategy
                 + "\"");
       }

@@ -40,12 +40,13 @@ final class LostMinority implements Experiment {
 
   @Override
   public String summary() {
-    return "of 5 servers that keep a lease 2 die while it is held, then a third";
+    return "2 of 5 Redlock servers die while a lease is held, then a third";
   }
 
   @Override
   public String expected(Settings settings) {
-    return "held and renewed by the other 3, refused to others; with 2 left refused within "
+    return "the other 3 keep renewing it and refuse other clients; with 2 left, an"
+        + " acquire fails within "
         + limitMillis()
         + " ms";
   }
@@ -95,7 +96,7 @@ final class LostMinority implements Experiment {
     Lease lease =
         first
             .tryAcquire("job", once.renewFor(Duration.ofMinutes(5)))
-            .orElseThrow(() -> new DemoException("the lease could not be had"));
+            .orElseThrow(() -> new DemoException("the lease could not be acquired"));
     stage.mark(FIRST, "LeaseGranted", "fencing token " + lease.fencingToken());
     servers.get(0).kill();
     servers.get(1).kill();
@@ -106,18 +107,19 @@ final class LostMinority implements Experiment {
       kept &= lease.isValid() && second.tryAcquire("job", once).isEmpty();
       TimeUnit.MILLISECONDS.sleep(100);
     }
-    stage.mark(SECOND, kept ? "AcquireRefused" : "LeaseGranted", "asked all the while");
+    stage.mark(SECOND, kept ? "AcquireRefused" : "LeaseGranted", "retried throughout");
     LeaseOutcome outcome = lease.release();
     stage.mark(FIRST, "LeaseEnded", outcome.name());
     Lease next =
         second
             .tryAcquire("job", once.waitTime(Duration.ofSeconds(30)))
-            .orElseThrow(() -> new DemoException("the lease could not be had after its release"));
+            .orElseThrow(
+                () -> new DemoException("the lease could not be acquired after its release"));
     stage.mark(SECOND, "LeaseGranted", "fencing token " + next.fencingToken());
     next.release();
     stage.mark(SECOND, "LeaseEnded", null);
     servers.get(2).kill();
-    stage.mark(Stage.SERVERS, "Killed", "a third of 5");
+    stage.mark(Stage.SERVERS, "Killed", "the third of 5");
     long asked = System.nanoTime();
     long refusedMillis;
     try {

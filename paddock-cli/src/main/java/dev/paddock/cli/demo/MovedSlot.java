@@ -25,7 +25,7 @@ final class MovedSlot implements Experiment {
 
   @Override
   public String expected(Settings settings) {
-    return "1 load, for all who ask before and after the move; stored at the new master";
+    return "1 load for all callers before and after the migration; stored at the new master";
   }
 
   @Override
@@ -51,7 +51,7 @@ final class MovedSlot implements Experiment {
     before.awaitAllAsked();
     stage.mark(Stage.SERVERS, "SlotMoves", null);
     long moveMillis = servers.moveSlot(stage.valueKey(cell));
-    stage.mark(Stage.SERVERS, "SlotMoved", "its keys were at both ends for " + moveMillis + " ms");
+    stage.mark(Stage.SERVERS, "SlotMoved", "the migration lasted " + moveMillis + " ms");
     Round after = stage.askOnce(Strategy.PADDOCK_FRESH, cell);
     after.awaitAllAsked();
     stage.letGo();

@@ -22,7 +22,7 @@ final class PausedHolder implements Experiment {
 
   @Override
   public String summary() {
-    return "the process that loads is stopped past its lease (SIGSTOP), then goes on";
+    return "the loading process is paused until its lease expires (SIGSTOP), then resumes";
   }
 
   @Override

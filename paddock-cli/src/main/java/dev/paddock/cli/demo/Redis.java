@@ -139,7 +139,7 @@ final class Redis implements AutoCloseable {
         .filter(line -> line.startsWith("redis_version:"))
         .map(line -> line.substring("redis_version:".length()).strip())
         .findFirst()
-        .orElse("of a version that it does not tell");
+        .orElse("(unknown version)");
   }
 
   /**

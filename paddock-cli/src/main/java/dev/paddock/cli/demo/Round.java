@@ -53,7 +53,7 @@ final class Round {
 
   void awaitAllAsked() throws InterruptedException {
     journal.await(
-        "question from each caller",
+        "request from each caller",
         entries ->
             entries.stream()
                         .filter(e -> e.report() instanceof Report.AllAsked a && a.round() == id)

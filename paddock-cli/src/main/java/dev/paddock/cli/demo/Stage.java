@@ -304,7 +304,7 @@ final class Stage {
     fleet.worker(process).send(new Order.Peek(cell));
     return journal
         .await(
-            "look at the stored value",
+            "read of the stored value",
             entries -> {
               List<Report.Peeked> found = peeked(cell);
               return found.size() > before ? found.get(before) : null;
@@ -324,7 +324,7 @@ final class Stage {
     for (int process = 0; process < settings.processes(); process++) {
       while (storedVersion(process, cell) == Report.Peeked.UNREACHABLE) {
         if (WallClock.micros() > givesUpMicros) {
-          throw new DemoException("process " + process + " does not get through to Redis again");
+          throw new DemoException("process " + process + " did not reconnect to Redis");
         }
         WallClock.sleepUntil(WallClock.micros() + CONTACT_POLL_MICROS);
       }

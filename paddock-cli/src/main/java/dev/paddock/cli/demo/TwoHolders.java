@@ -45,13 +45,13 @@ final class TwoHolders implements Experiment {
 
   @Override
   public String summary() {
-    return "a lease's primary dies before its replica has heard of the lease";
+    return "the primary dies before a lease reaches its replica";
   }
 
   @Override
   public String expected(Settings settings) {
-    return "2 holders, the second with the greater token; the fence refuses the first, which"
-        + " overwrites only what has no fence";
+    return "2 holders, the second with the greater token; the first one's late write is"
+        + " rejected where fenced and accepted where not";
   }
 
   @Override
@@ -79,7 +79,7 @@ final class TwoHolders implements Experiment {
       servers.primary().kill();
       stage.mark(Stage.SERVERS, "Killed", "the primary");
       replica.console().command("REPLICAOF", "NO", "ONE");
-      stage.mark(Stage.SERVERS, "Promoted", "a replica that has not heard of the lease");
+      stage.mark(Stage.SERVERS, "Promoted", "a replica without the lease");
       try (LeaseLock second = lock(replica);
           Lease next = held(second)) {
         stage.mark(SECOND, "LeaseGranted", token(next));
@@ -114,7 +114,7 @@ final class TwoHolders implements Experiment {
     Optional<Lease> lease =
         lock.tryAcquire(
             "job", LeaseOptions.defaults().leaseTime(LEASE).waitTime(Duration.ofSeconds(30)));
-    return lease.orElseThrow(() -> new DemoException("the lease could not be had"));
+    return lease.orElseThrow(() -> new DemoException("the lease could not be acquired"));
   }
 
   /** Under a lease there are holders instead of loads, and nobody asks for a value. */

@@ -113,7 +113,7 @@ final class Verdicts {
             + count(bound, "lease")
             + "; "
             + Measures.mostAtOnce(loads)
-            + " at once");
+            + " concurrent");
   }
 
   static Verdict tokenRelease(List<Load> loads, long leaseMillis) {
@@ -126,7 +126,7 @@ final class Verdicts {
             + count(locks, "lease")
             + "; "
             + Measures.mostAtOnce(loads)
-            + " at once, where the longest load ("
+            + " concurrent, where the longest load ("
             + TimeUnit.MICROSECONDS.toMillis(longestMicros(loads))
             + " ms) allows "
             + overlap);
@@ -305,7 +305,7 @@ final class Verdicts {
             + count(loads.size(), "load")
             + ", at most "
             + together
-            + " at once in a process; through to the new master after "
+            + " concurrent per process; reached the new master after "
             + awayMillis
             + " ms, then "
             + answeredAfter
@@ -318,7 +318,8 @@ final class Verdicts {
 
   static Verdict freeLock(List<Load> loads) {
     int most = Measures.mostAtOnce(loads);
-    return new Verdict(most == 1, most > 1, count(loads.size(), "load") + ", " + most + " at once");
+    return new Verdict(
+        most == 1, most > 1, count(loads.size(), "load") + ", " + most + " concurrent");
   }
 
   /**
@@ -345,7 +346,7 @@ final class Verdicts {
             + " of "
             + answers.size()
             + " answered"
-            + (later == 0 ? "" : ", " + later + " told when to retry")
+            + (later == 0 ? "" : ", " + later + " given a retry time")
             + "; "
             + outdated
             + " too old");
@@ -490,12 +491,12 @@ final class Verdicts {
             && staleExpected > 0
             && recovered == 2 * callers;
     List<String> parts = new ArrayList<>();
-    parts.add(failures + " of " + callers + " told LoadFailedException");
+    parts.add(failures + " of " + callers + " got LoadFailedException");
     parts.add(stale + " of " + staleExpected + " served stale");
     parts.add(
         apart && alone
-            ? "cool-downs kept"
-            : alone ? "a load inside a cool-down" : "a load beside a failing one");
+            ? "backoff respected"
+            : alone ? "a load during the failure backoff" : "a load overlapping a failing one");
     parts.add(recovered + " of " + 2 * callers + " fresh after recovery");
     return new Verdict(
         served && apart && alone, served && apart && !alone, String.join("; ", parts));
@@ -523,9 +524,9 @@ final class Verdicts {
    * @return a remark
    */
   static String allHeldUp(int runs, long millis) {
-    return "the machine is too busy to tell: in each of "
+    return "inconclusive, the machine is too busy: a process stalled in each of "
         + runs
-        + " runs it held a process up, in the last for "
+        + " runs, in the last for "
         + millis
         + " ms";
   }

@@ -166,7 +166,7 @@ public final class WorkerCommand implements Callable<Integer> {
     private Reading reading(Strategy strategy) {
       Reading reading = readings.get(strategy);
       if (reading == null) {
-        throw new IllegalArgumentException("no such way to read: " + strategy);
+        throw new IllegalArgumentException("unknown strategy: " + strategy);
       }
       return reading;
     }

@@ -71,7 +71,7 @@ final class WorkerProcess {
     try {
       process.say(Json.write(order));
     } catch (IOException e) {
-      throw new DemoException("process " + number + " takes no orders: " + e.getMessage(), e);
+      throw new DemoException("cannot send to process " + number + ": " + e.getMessage(), e);
     }
   }
 

@@ -69,7 +69,7 @@ final class Chromium implements AutoCloseable {
     if (named != null && !named.isBlank()) {
       Path found = named.contains(File.separator) ? executable(Path.of(named)) : onPath(named);
       if (found == null) {
-        throw new IOException(VARIABLE + " names " + named + ", which is no program");
+        throw new IOException(VARIABLE + " names " + named + ", which is not executable");
       }
       return found;
     }
@@ -281,7 +281,7 @@ final class Chromium implements AutoCloseable {
     long start = System.nanoTime();
     while (!Boolean.TRUE.equals(evaluate(expression))) {
       if (System.nanoTime() - start > limit.toNanos()) {
-        throw new IOException("not so after " + limit + ": " + expression + "; " + complaints);
+        throw new IOException("still false after " + limit + ": " + expression + "; " + complaints);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

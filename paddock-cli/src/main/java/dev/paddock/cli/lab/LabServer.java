@@ -126,18 +126,18 @@ final class LabServer implements AutoCloseable {
   private @Nullable String whyRefused(HttpExchange exchange) {
     String host = exchange.getRequestHeaders().getFirst("Host");
     if (host == null || !names.contains(host)) {
-      return "Refused: asked for by another name than this server's own.";
+      return "Refused: the Host header does not match this server.";
     }
     String origin = exchange.getRequestHeaders().getFirst("Origin");
     if (origin != null && !origin.equals("http://" + host)) {
-      return "Refused: asked for by another page.";
+      return "Refused: cross-origin request.";
     }
     String path = exchange.getRequestURI().getPath();
     int end = path.indexOf('/', 1);
     String given = end < 0 ? "" : path.substring(1, end);
     if (!MessageDigest.isEqual(given.getBytes(UTF_8), token.getBytes(UTF_8))) {
-      return "Refused: the token in the address is missing or wrong. Use the address that"
-          + " ./paddock lab has printed; each start has its own.";
+      return "Refused: the token in the URL is missing or wrong. Use the URL that"
+          + " ./paddock lab printed; it changes with every start.";
     }
     return null;
   }
@@ -152,19 +152,19 @@ final class LabServer implements AutoCloseable {
       String[] parts = path.split("/", -1);
       Run run = runs.find(parts[2]);
       if (run == null) {
-        error(exchange, 404, "there is no such run (any more)");
+        error(exchange, 404, "unknown or expired run");
       } else if (parts.length == 4 && parts[3].equals("events") && method.equals("GET")) {
         stream(exchange, run);
       } else if (parts.length == 3 && method.equals("DELETE")) {
         run.cancel();
         exchange.sendResponseHeaders(204, -1);
       } else {
-        error(exchange, 405, "there is no such thing to do with a run");
+        error(exchange, 405, "unsupported operation on a run");
       }
     } else {
       Pages.Page page = method.equals("GET") ? Pages.find(path) : null;
       if (page == null) {
-        error(exchange, 404, "there is nothing here");
+        error(exchange, 404, "not found");
       } else {
         answer(exchange, 200, page.type(), page.bytes());
       }
@@ -196,7 +196,7 @@ final class LabServer implements AutoCloseable {
   /** Server-sent events, several lines in each; one that comes back gets what it has missed. */
   private void stream(HttpExchange exchange, Run run) throws IOException, InterruptedException {
     if (!streams.tryAcquire()) {
-      error(exchange, 503, "too many pages are looking on: at most " + STREAMS_MAX);
+      error(exchange, 503, "too many pages are connected: at most " + STREAMS_MAX);
       return;
     }
     try {

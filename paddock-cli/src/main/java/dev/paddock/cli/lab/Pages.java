@@ -46,7 +46,7 @@ final class Pages {
     }
     try (InputStream stream = Pages.class.getResourceAsStream("web/" + file)) {
       if (stream == null) {
-        throw new IOException("this jar holds no " + file);
+        throw new IOException("missing from the jar: " + file);
       }
       return new Page(type, stream.readAllBytes());
     }

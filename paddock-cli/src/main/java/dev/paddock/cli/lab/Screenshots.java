@@ -45,8 +45,7 @@ final class Screenshots {
     Path program = Chromium.find();
     if (program == null) {
       throw new IOException(
-          "pictures need Chromium: install the package chromium, or name a program by "
-              + Chromium.VARIABLE);
+          "screenshots need Chromium: install the chromium package, or set " + Chromium.VARIABLE);
     }
     Files.createDirectories(folder);
     try (Chromium browser = new Chromium(program)) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
       "  ./paddock lease watch nightly-report --for 10m",
       "  ./paddock lease release nightly-report --owner 6f1ed002ab5595859014ebf0951522d9",
       "",
-      "./paddock lease COMMAND --help says more. docs/reference/cli.md shows the output."
+      "See ./paddock lease COMMAND --help for options, and docs/reference/cli.md" + " for examples."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -47,7 +47,7 @@ public final class LeaseCommand implements Runnable {
   public void run() {
     if (spec != null) {
       throw new ParameterException(
-          spec.commandLine(), "say what to do: show, watch, list, release, status or bootstrap");
+          spec.commandLine(), "missing command: show, watch, list, release, status or bootstrap");
     }
   }
 }

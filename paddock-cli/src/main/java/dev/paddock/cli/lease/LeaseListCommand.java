@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
       "  ./paddock lease list --redis redis://localhost:6379",
       "  ./paddock lease list --redis redis://node1:6379,node2:6379 --json",
       "",
-      "Exit code: 0 if there are leases, 1 if there is none, 3 if Redis can't be asked, 64 if an",
-      "argument is wrong."
+      "Exit code: 0 if there are leases, 1 if there are none, 3 if Redis is unreachable,",
+      "64 for invalid arguments."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -38,10 +38,10 @@ final class LeaseListCommand implements Callable<Integer> {
       names = "--scan-keys",
       paramLabel = "N",
       defaultValue = "1000000",
-      description = "about how many keys of each primary are looked at (default: ${DEFAULT-VALUE})")
+      description = "approximate number of keys to scan per primary (default: ${DEFAULT-VALUE})")
   private long scanKeys;
 
-  @Option(names = "--json", description = "print one JSON array in place of the text")
+  @Option(names = "--json", description = "print one JSON array instead of text")
   private boolean json;
 
   /** Makes the command. */
@@ -60,7 +60,7 @@ final class LeaseListCommand implements Callable<Integer> {
             LeaseView view = leases.view(name);
             reports.add(view.report());
             if (!json) {
-              screen.println(name + ": " + view.summary() + ", " + view.waitingText());
+              screen.println(name + ": " + view.summary() + ", " + view.waitersAndHolders());
             }
           }
           if (json) {
@@ -69,7 +69,7 @@ final class LeaseListCommand implements Callable<Integer> {
             screen.println("no leases");
           }
           if (!found.complete()) {
-            screen.complain("not all keys were looked at: raise --scan-keys above " + scanKeys);
+            screen.complain("not all keys were scanned: raise --scan-keys above " + scanKeys);
           }
           return reports.isEmpty() ? ExitCodes.NO : ExitCodes.OK;
         });

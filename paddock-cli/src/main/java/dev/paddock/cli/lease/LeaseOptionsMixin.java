@@ -97,7 +97,7 @@ final class LeaseOptionsMixin {
   Leases openOld(String uri) {
     Address old = where.other("--old-primary", uri);
     if (old.isRedlock()) {
-      throw refused("--old-primary: names one server, redis://host:port");
+      throw refused("--old-primary: must be a single server, redis://host:port");
     }
     return open(old);
   }

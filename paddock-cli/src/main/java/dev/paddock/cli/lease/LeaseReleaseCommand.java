@@ -34,9 +34,8 @@ import picocli.CommandLine.Parameters;
       "  ./paddock lease release nightly-report --force         # asks, at a terminal",
       "  ./paddock lease release nightly-report --force --yes   # in a script",
       "",
-      "Exit code: 0 if it was released, 1 if not (free, another owner's, or the answer was no), 3"
-          + " if",
-      "Redis can't be asked or did not answer, 64 if an argument is wrong."
+      "Exit code: 0 if released, 1 if not (free, held by another owner, or you declined),",
+      "3 if Redis is unreachable or timed out, 64 for invalid arguments."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -53,16 +52,16 @@ final class LeaseReleaseCommand implements Callable<Integer> {
   @Option(
       names = "--owner",
       paramLabel = "ID",
-      description = "release it only if this is the owner, as lease show tells it")
+      description = "release only if this owner, as printed by lease show, holds it")
   private @Nullable String owner;
 
-  @Option(names = "--force", description = "release it whoever holds it now, after a question")
+  @Option(names = "--force", description = "release regardless of the owner; asks for confirmation")
   private boolean force;
 
-  @Option(names = "--yes", description = "do not ask; needed where there is no terminal")
+  @Option(names = "--yes", description = "skip the confirmation; required without a terminal")
   private boolean yes;
 
-  @Option(names = "--json", description = "print one JSON object in place of the text")
+  @Option(names = "--json", description = "print one JSON object instead of text")
   private boolean json;
 
   /**
@@ -80,14 +79,14 @@ final class LeaseReleaseCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     String lease = options.checked(name);
     if ((owner == null) == !force) {
-      throw options.refused("say whose lease it is: --owner ID, or --force for whoever holds it");
+      throw options.refused("specify either --owner ID, or --force to release it from any owner");
     }
     if (owner != null && !OWNER.matcher(owner).matches()) {
       throw options.refused(
-          "--owner: must be 32 hexadecimal digits, as lease show tells them, is \"" + owner + "\"");
+          "--owner: must be 32 hexadecimal digits, as printed by lease show, is \"" + owner + "\"");
     }
     if (yes && !force) {
-      throw options.refused("--yes answers the question of --force: with --owner there is none");
+      throw options.refused("--yes applies only to --force: --owner needs no confirmation");
     }
     return options.run((leases, screen) -> release(leases, screen, lease));
   }

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
       "      --old-primary redis://10.0.0.7:6379",
       "",
       "Exit code: 0 if one owner holds it, 1 if it is free, 2 if two owners hold it or parts of it,",
-      "3 if Redis can't be asked, 64 if an argument is wrong."
+      "3 if Redis is unreachable, 64 for invalid arguments."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -50,7 +50,7 @@ final class LeaseShowCommand implements Callable<Integer> {
       description = "a server that was the primary before a failover and still answers")
   private @Nullable String oldPrimary;
 
-  @Option(names = "--json", description = "print one JSON object in place of the text")
+  @Option(names = "--json", description = "print one JSON object instead of text")
   private boolean json;
 
   /** Makes the command. */
@@ -69,7 +69,7 @@ final class LeaseShowCommand implements Callable<Integer> {
             } catch (PaddockException e) {
               whole = false;
               screen.complain(
-                  "--old-primary can't be asked, so a second holder is not ruled out: "
+                  "--old-primary is unreachable, so a second holder is not ruled out: "
                       + e.getMessage());
             }
           }

@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,17 +122,17 @@ record LeaseView(
               + owners().get(0)
               + of
               + (isEndless()
-                  ? ", for ever: its key has no TTL"
+                  ? ", forever: its key has no TTL"
                   : ", for " + Spans.text(remaining()) + " unless extended");
       case SPLIT ->
-          "held by nobody: "
+          "held by nobody: the servers are split between "
               + owners().size()
-              + " owners have a part of the servers, none a majority";
+              + " owners, none with a majority";
       case TWO_HOLDERS ->
           "TWO HOLDERS: "
               + String.join(" and ", owners())
               + "; the resource has to refuse the one with the smaller token";
-      case UNKNOWN -> "unknown: too few servers can be asked";
+      case UNKNOWN -> "unknown: too few servers are reachable";
     };
   }
 
@@ -150,6 +152,19 @@ record LeaseView(
     return state.append('|').append(waiting).toString();
   }
 
+  /** The waiters and the holders' labels, for the end of a one-line report. */
+  String waitersAndHolders() {
+    return Stream.concat(Stream.of(waitingText()), holders()).collect(Collectors.joining(", "));
+  }
+
+  private Stream<String> holders() {
+    return inspection.nodes().stream()
+        .map(LeaseInspection.Node::holder)
+        .filter(Objects::nonNull)
+        .distinct()
+        .map(holder -> "holder: " + holder.replaceAll("\\p{Cc}", "?"));
+  }
+
   void print(Screen screen) {
     String style =
         switch (inspection.verdict()) {
@@ -158,11 +173,7 @@ record LeaseView(
           case TWO_HOLDERS -> "fg(red),bold";
         };
     screen.println(inspection.name() + ": " + screen.styled(style, summary()));
-    inspection.nodes().stream()
-        .map(LeaseInspection.Node::holder)
-        .filter(Objects::nonNull)
-        .distinct()
-        .forEach(holder -> screen.println("holder: " + holder.replaceAll("\\p{Cc}", "?")));
+    holders().forEach(screen::println);
     screen.println(waitingText());
     screen.println("");
     screen.println(line("server", "owner", "token", "remaining"));
@@ -189,9 +200,9 @@ record LeaseView(
     return remaining.equals(FOR_EVER) ? "no TTL!" : Spans.text(remaining);
   }
 
-  String waitingText() {
+  private String waitingText() {
     if (waiting == null) {
-      return "who waits is not known";
+      return "waiters unknown";
     }
     if (redlock) {
       return waiting == 0 ? "nobody waits" : "somebody waits";

@@ -37,8 +37,9 @@ import picocli.CommandLine.Parameters;
       "  ./paddock lease watch nightly-report --redis redis://localhost:6379",
       "  ./paddock lease watch nightly-report --every 100ms --for 10m --json",
       "",
-      "Exit code: 0 when --for is over, 130 after Ctrl-C, 3 if Redis can't be asked at the start, 64",
-      "if an argument is wrong."
+      "Exit code: 0 when --for elapses, 130 after Ctrl-C, 3 if Redis is unreachable"
+          + " at the start,",
+      "64 for invalid arguments."
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -59,14 +60,14 @@ final class LeaseWatchCommand implements Callable<Integer> {
       paramLabel = "TIME",
       defaultValue = "500ms",
       converter = Spans.class,
-      description = "how often it is looked at, at least 10ms (default: ${DEFAULT-VALUE})")
+      description = "polling interval, at least 10ms (default: ${DEFAULT-VALUE})")
   private Duration every = Duration.ofMillis(500);
 
   @Option(
       names = "--for",
       paramLabel = "TIME",
       converter = Spans.class,
-      description = "for how long (default: until Ctrl-C)")
+      description = "how long to watch (default: until Ctrl-C)")
   private @Nullable Duration length;
 
   @Option(names = "--json", description = "print a JSON object on each line")
@@ -125,6 +126,6 @@ final class LeaseWatchCommand implements Callable<Integer> {
             + view.summary()
             + tokens
             + ", "
-            + view.waitingText());
+            + view.waitersAndHolders());
   }
 }

@@ -126,7 +126,7 @@ final class Leases implements AutoCloseable {
           : new StoreException("the release has failed", e, true);
     } catch (TimeoutException e) {
       throw new StoreException(
-          "no answer to the release: it may have happened or not; look again", e, true);
+          "the release timed out and its outcome is unknown: check with lease show", e, true);
     }
   }
 
@@ -200,7 +200,7 @@ final class Leases implements AutoCloseable {
       }
       looked += BATCH;
       cursor = batch;
-      screen.progress("looked at about " + looked + " keys, " + names.size() + " leases so far");
+      screen.progress("scanned about " + looked + " keys, " + names.size() + " leases so far");
     } while (!cursor.isFinished() && looked < limit);
     return cursor.isFinished();
   }

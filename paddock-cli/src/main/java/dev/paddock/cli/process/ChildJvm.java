@@ -128,7 +128,7 @@ public final class ChildJvm {
       }
     } catch (IOException e) {
       if (!expectedToEnd.get()) {
-        complaints.println("What " + name + " prints can't be read: " + e.getMessage());
+        complaints.println("Cannot read the output of " + name + ": " + e.getMessage());
       }
     }
   }

@@ -77,7 +77,7 @@ public final class Instructions<T> {
         }
       }
     } catch (IOException | RuntimeException e) {
-      System.err.println("What this process is told can't be read: " + e);
+      System.err.println("Cannot read instructions from the parent process: " + e);
     }
     pids.forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
     Runtime.getRuntime().halt(1);

@@ -58,7 +58,7 @@ public final class Address {
     Address address = new Address(whole, true);
     if (address.named.stream().anyMatch(uri -> !uri.getSentinels().isEmpty())) {
       throw new IllegalArgumentException(
-          "a server of a Redlock is not named by Sentinels: name each server by redis://host:port");
+          "Redlock servers cannot use Sentinel: specify each as redis://host:port");
     }
     return address;
   }
@@ -90,7 +90,7 @@ public final class Address {
   public StoreFactory caches() {
     if (redlock) {
       throw new IllegalArgumentException(
-          "a Redlock keeps leases and no values: name the Redis of the cache with --redis");
+          "a Redlock stores no cached values: pass the cache's Redis with --redis");
     }
     return LettuceRedis.connect(uris.get(0));
   }

@@ -134,7 +134,7 @@ public final class Masters implements AutoCloseable {
    */
   public void warnOfReplica(Screen screen) {
     if (!address.isRedlock() && isReplica()) {
-      screen.complain(address + " is a replica: what it says may be out of date; name the primary");
+      screen.complain(address + " is a replica and may be out of date; connect to the primary");
     }
   }
 

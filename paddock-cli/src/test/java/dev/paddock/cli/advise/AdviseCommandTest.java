@@ -115,7 +115,7 @@ final class AdviseCommandTest {
     Path file = Files.writeString(folder.resolve("scrape"), slow);
     assertThat(execute("--metrics=" + file, "--cache=posts")).isZero();
     assertThat(out.toString())
-        .contains("Note: More than one load of 100 took longer than the last bucket", "2 s");
+        .contains("Note: More than 1 % of loads took longer than the last bucket", "2 s");
     out.getBuffer().setLength(0);
     assertThat(execute("--metrics=" + file, "--cache=posts", "--load-p99=9s")).isZero();
     assertThat(out.toString()).doesNotContain("last bucket");

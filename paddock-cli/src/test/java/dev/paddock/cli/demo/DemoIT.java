@@ -192,7 +192,7 @@ final class DemoIT {
     List<Row> rows = Json.read(out.toString(UTF_8), JsonReport.class).experiments();
     assertThat(rows).extracting(Row::met).containsExactly(false, true);
     assertThat(rows.get(0).observed())
-        .startsWith("unprotected was given up after 20 s: still no answer for each caller");
+        .startsWith("unprotected timed out after 20 s: still no answer for each caller");
   }
 
   /** Loads begin, and nobody lets them go. */

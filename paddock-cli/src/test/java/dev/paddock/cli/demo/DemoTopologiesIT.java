@@ -82,7 +82,7 @@ final class DemoTopologiesIT {
       RedisServerProcess primary = group.primary();
       primary.console().text("SET", "theirs", "1");
 
-      assertWorksForSomebodyElse(group.uri(), "a primary that Sentinels name");
+      assertWorksForSomebodyElse(group.uri(), "a Sentinel-managed primary");
       assertThat(primary.console().snapshot().keySet()).containsExactly(StoreKey.of("theirs"));
       assertThat(group.primary()).isSameAs(primary);
     }

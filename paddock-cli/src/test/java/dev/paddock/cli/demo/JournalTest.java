@@ -21,7 +21,7 @@ final class JournalTest {
     assertThatExceptionOfType(DemoException.class)
         .isThrownBy(() -> journal.await("answer for each caller", entries -> null))
         .withMessage(
-            "the warm-up was given up after 0 s: still no answer for each caller; try fewer"
+            "the warm-up timed out after 0 s: still no answer for each caller; try fewer"
                 + " --processes or --callers");
   }
 

@@ -102,7 +102,7 @@ final class LivePlanTest {
         "redisson|del|standalone|none|strategy: must be one of unprotected,",
         "paddock|wait|standalone|flood|fault: must be one of none, kill,",
         "paddock|wait|standalone|failover|this needs one of [sentinel, cluster]",
-        "lock|del|sentinel|failover|failover is tried with Paddock only",
+        "lock|del|sentinel|failover|failover needs the Paddock strategy",
         "paddock|wait|cluster|clock-jump|this needs one of [standalone]"
       })
   void free_choicesThatDoNotGoTogether_areRefused(

@@ -108,9 +108,9 @@ final class VerdictsTest {
   void locks_anyVerdict_holdsTheBoundsThatItWasHeldTo() {
     assertThat(Verdicts.tokenRelease(granted(0, 150, 300), LEASE).observed())
         .isEqualTo(
-            "3 loads in the time of 3 leases; 2 at once, where the longest load (200 ms) allows 2");
+            "3 loads in the time of 3 leases; 2 concurrent, where the longest load (200 ms) allows 2");
     assertThat(Verdicts.plainDel(granted(0, 150, 200), LEASE).observed())
-        .isEqualTo("3 loads in the time of 2 leases; 2 at once");
+        .isEqualTo("3 loads in the time of 2 leases; 2 concurrent");
   }
 
   @Test
@@ -219,7 +219,7 @@ final class VerdictsTest {
         .isEqualTo(
             new Verdict(
                 true,
-                "200 of 200 told LoadFailedException; 600 of 600 served stale; cool-downs kept;"
+                "200 of 200 got LoadFailedException; 600 of 600 served stale; backoff respected;"
                     + " 400 of 400 fresh after recovery"));
   }
 
@@ -314,7 +314,7 @@ final class VerdictsTest {
         .isEqualTo("2 loads (run 3; those before do not count, as the machine was too busy)");
     assertThat(finding.with(Verdicts.allHeldUp(5, 90)).verdict().observed())
         .isEqualTo(
-            "2 loads (the machine is too busy to tell: in each of 5 runs it held a process up, in"
+            "2 loads (inconclusive, the machine is too busy: a process stalled in each of 5 runs, in"
                 + " the last for 90 ms)");
   }
 

@@ -300,7 +300,7 @@ final class LabPageIT {
     assertThat((List<?>) browser.evaluate("paddockLab.lanes('a')"))
         .isNotEmpty()
         .noneMatch(name -> String.valueOf(name).startsWith("process"));
-    assertThat(text("#side-b .status")).isEqualTo("Waiting for its turn.");
+    assertThat(text("#side-b .status")).isEqualTo("Queued.");
 
     browser.evaluate("document.getElementById('stop').click()");
     browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
@@ -329,7 +329,7 @@ final class LabPageIT {
     browser.evaluate("document.querySelector('#side-a button.run').click()");
     browser.awaitTrue("document.documentElement.dataset.state === 'done'", LIMIT);
     assertThat(text("#side-a .status"))
-        .startsWith("Not run. fault: failover is tried with Paddock only");
+        .startsWith("Not run. fault: failover needs the Paddock strategy");
     // That the request was refused is itself an error to the browser.
     browser.forgetComplaints();
   }
@@ -372,7 +372,7 @@ final class LabPageIT {
     String png = (String) browser.evaluate("paddockLab.exportPngData()");
     assertThat((List<?>) browser.evaluate("written"))
         .asInstanceOf(InstanceOfAssertFactories.list(String.class))
-        .contains("Queries to the source", "begun per second", "running at once");
+        .contains("Queries to the source", "started per second", "concurrent");
     BufferedImage picture =
         ImageIO.read(
             new ByteArrayInputStream(
@@ -414,8 +414,7 @@ final class LabPageIT {
     browser.open(server.uri() + "#a=nosuch&b=%%");
     browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
     assertThat(text("#note"))
-        .startsWith(
-            "The link asks for what there is not: experiment “nosuch” (A), experiment “%%”");
+        .startsWith("The link has invalid settings: experiment “nosuch” (A), experiment “%%”");
     assertThat(text("#side-a .name")).isEqualTo("unprotected");
 
     // Another link in the address of the open page, which loads nothing anew.

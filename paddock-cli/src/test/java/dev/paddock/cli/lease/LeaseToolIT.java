@@ -79,7 +79,8 @@ final class LeaseToolIT {
           .atMost(LIMIT)
           .untilAsserted(
               () -> assertThat(lease("show", "nightly", at).out()).contains("one process waits"));
-      assertThat(lease("list", at).out()).contains("nightly: held by " + owner);
+      assertThat(lease("list", at).out())
+          .contains("nightly: held by " + owner, "holder: " + lease.holder());
 
       String stranger = "0".repeat(32);
       Ran refused = lease("release", "nightly", at, "--owner", stranger);
@@ -108,9 +109,9 @@ final class LeaseToolIT {
       assertThat(lease.isValid()).isTrue();
       server.console().command("PERSIST", StoredForm.leaseKey("stuck"));
       assertThat(lease("show", "stuck", at).out())
-          .contains(", for ever: its key has no TTL", "no TTL!")
+          .contains(", forever: its key has no TTL", "no TTL!")
           .doesNotContain("for 0 ms");
-      assertThat(lease("list", at).out()).contains("for ever: its key has no TTL, nobody waits");
+      assertThat(lease("list", at).out()).contains("forever: its key has no TTL, nobody waits");
       assertThat(report("show", "stuck", at, "--json").nodes().get(0).remainingMillis())
           .isEqualTo(-1);
 
@@ -168,7 +169,9 @@ final class LeaseToolIT {
         Ran shown = lease("show", "reindex", at);
         assertThat(shown.out()).contains("held by", " of 3 servers", "nobody waits");
         assertThat(shown.out()).contains(Long.toString(lease.fencingToken()));
-        assertThat(lease("list", at).out()).contains("reindex: held by");
+        assertThat(lease("list", at).out())
+            .contains("reindex: held by")
+            .containsOnlyOnce("holder: " + lease.holder());
 
         c.kill();
         LeaseView.Report minority = report("show", "reindex", at, "--json", "--timeout=2s");
@@ -243,7 +246,8 @@ final class LeaseToolIT {
       assertThat(ran.exitCode()).isEqualTo(ExitCodes.UNREACHABLE);
 
       server.console().command("REPLICAOF", "127.0.0.1", 1);
-      assertThat(lease("show", "flush", at).err()).contains("is a replica", "name the primary");
+      assertThat(lease("show", "flush", at).err())
+          .contains("is a replica", "connect to the primary");
     }
   }
 

@@ -89,7 +89,7 @@ final class ToolOptionsTest {
     "--redis=redis://shop@host, a user and no password",
     "--redis=redis://shop:@host, a user and no password",
     "--redis=redis://host --user=shop, a user and no password",
-    "--redis=redis://shop:geheim@host --user=app, another one is given",
+    "--redis=redis://shop:geheim@host --user=app, both in the URI and separately",
   })
   void user_withoutAPasswordOrBesideAnother_isRefusedAndNotTakenForTheDefaultUser(
       String args, String reason) {
@@ -120,7 +120,7 @@ final class ToolOptionsTest {
     }
     assertThatExceptionOfType(IllegalArgumentException.class)
         .isThrownBy(one::caches)
-        .withMessageContaining("no values");
+        .withMessageContaining("no cached values");
   }
 
   @ParameterizedTest
@@ -164,7 +164,7 @@ final class ToolOptionsTest {
         "doctor --redis=http://:geheim@h|it does not begin with redis://",
         "doctor --redis=redis://:geheim@h/x|not a database number",
         "doctor --redis=redis://h --redlock redis://g|exclude each other",
-        "doctor --redlock=redis-sentinel://h:1#m|not named by Sentinels",
+        "doctor --redlock=redis-sentinel://h:1#m|cannot use Sentinel",
         "doctor --redis=redis://h --for=values|must be any of cache,",
         "doctor --redis=redlock://a:1,b:1,c:1 --for=cache|keeps leases and no values",
         "doctor --redis=redis://h --pings=0|from 1 to 100000",
@@ -177,13 +177,13 @@ final class ToolOptionsTest {
         "lease watch x --redis=redis://h --every=1ms|at least 10ms",
         "lease release x --redis=redis://h|--owner ID, or --force",
         "lease release x --redis=redis://h --owner=X|32 hexadecimal digits",
-        "lease release x --redis=redis://h --owner=6f1ed002ab5595859014ebf0951522d9 --yes|answers",
+        "lease release x --redis=redis://h --owner=6f1ed002ab5595859014ebf0951522d9 --yes|applies only to --force",
         "cache|missing command: show, invalidate or watch",
         "cache show posts --redis=redis://h|KEY",
         "cache invalidate posts --redis=redis://h|one of KEY, --tag TAG and --all",
         "cache invalidate posts 1 --tag=x --redis=redis://h|one of KEY, --tag TAG and --all",
         "cache invalidate posts --tag=x --stale --redis=redis://h|are for a KEY",
-        "cache show posts 1 --redis=redlock://a:1,b:1,c:1|no values"
+        "cache show posts 1 --redis=redlock://a:1,b:1,c:1|no cached values"
       })
   void arguments_thatAreWrong_areRefusedWithTheReasonAndNoSecret(String line, String reason) {
     Ran ran = refused(line.split(" ", -1));

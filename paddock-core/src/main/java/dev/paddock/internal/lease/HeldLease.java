@@ -388,7 +388,7 @@ final class HeldLease implements Lease {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new PaddockInterruptedException(
-          "interrupted while extending the lease " + name + "; it may be extended all the same", e);
+          "interrupted while extending the lease " + name + "; it may still be extended", e);
     } catch (ExecutionException e) {
       throw new IllegalStateException("extending the lease " + name + " failed", e.getCause());
     }

@@ -142,7 +142,7 @@ public final class LeaseEngine {
   }
 
   void onFailure(Throwable error) {
-    LOGGER.log(System.Logger.Level.ERROR, "a turn of a lease queue failed", error);
+    LOGGER.log(System.Logger.Level.ERROR, "a lease queue task failed", error);
   }
 
   /** Runs the user's code on the executor; what it throws goes to the log. */

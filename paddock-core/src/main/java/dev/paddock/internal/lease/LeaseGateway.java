@@ -94,7 +94,7 @@ final class LeaseGateway {
                   + name
                   + " had no answer within "
                   + patienceMillis
-                  + " ms: the store is slow or out of reach, or commandTimeout too short",
+                  + " ms: the store is slow or unreachable, or commandTimeout is too short",
               null,
               true));
     }

@@ -75,7 +75,7 @@ public final class LeasedWork {
   private LeaseTimeoutException timedOut(String name, long startNanos) {
     Duration waited = Duration.ofNanos(engine.env().nanoTime() - startNanos);
     return new LeaseTimeoutException(
-        "another holds the lease "
+        "another owner holds the lease "
             + name
             + ", and this caller has waited for "
             + waited.toMillis()

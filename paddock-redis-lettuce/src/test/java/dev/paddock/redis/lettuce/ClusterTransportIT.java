@@ -206,7 +206,7 @@ final class ClusterTransportIT {
       StoreFactory factory = LettuceRedis.connect(single.uri() + ",127.0.0.1:" + single.port());
       assertThatThrownBy(() -> factory.open(environment, OPTIONS))
           .isInstanceOf(StoreException.class)
-          .hasMessageContaining("no node of a cluster");
+          .hasMessageContaining("not a cluster node");
     }
   }
 

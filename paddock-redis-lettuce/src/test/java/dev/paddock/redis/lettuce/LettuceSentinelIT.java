@@ -115,7 +115,7 @@ final class LettuceSentinelIT {
   void sentinelsWithWrongPassword_areSaid() {
     assertThat(refusal(LettuceRedis.connect(uri(PASSWORD + "x"))))
         .hasMessageContaining("mymaster of the Sentinels " + group.addresses())
-        .hasMessageContaining("no Sentinel could be asked")
+        .hasMessageContaining("no Sentinel was reachable")
         .hasMessageContaining("WRONGPASS");
   }
 
@@ -145,7 +145,7 @@ final class LettuceSentinelIT {
             refusal(
                 LettuceRedis.connect(
                     "redis-sentinel://u:" + PASSWORD + "@127.0.0.1:1,127.0.0.1:2#m")))
-        .hasMessageContaining("no Sentinel could be asked")
+        .hasMessageContaining("no Sentinel was reachable")
         .hasMessageContaining("refused");
   }
 

@@ -27,7 +27,7 @@ public final class OpenFailures {
   }
 
   private static final String NO_CLUSTER =
-      " is a server of its own and no node of a cluster: name it alone, without a list";
+      " is a standalone server, not a cluster node: specify it alone, without a list";
   private static final String NO_PRIMARY =
       "the Sentinels know no primary of that name: check the name after '#' in the URI";
 
@@ -95,7 +95,7 @@ public final class OpenFailures {
       return NO_PRIMARY;
     }
     return chain.stream().anyMatch(each -> says(each, "Redis Sentinel"))
-        ? "no Sentinel could be asked; about the last of them: " + serverReason(chain)
+        ? "no Sentinel was reachable; last error: " + serverReason(chain)
         : serverReason(chain);
   }
 
@@ -153,7 +153,9 @@ public final class OpenFailures {
       return "it has no database " + database + said + ": check the number at the end of the URI";
     }
     if (answer.startsWith("NOPERM")) {
-      return "the user lacks a right that connecting takes" + said + ": grant HELLO and SELECT";
+      return "the user lacks an ACL permission needed to connect"
+          + said
+          + ": grant HELLO and SELECT";
     }
     return "it refuses the connection" + said;
   }

@@ -110,7 +110,7 @@ public final class RedisUriText {
     if (user != null && !user.isEmpty()) {
       if (!name.isEmpty() && !name.equals(encoded(user))) {
         throw new IllegalArgumentException(
-            "the URI names a user, and another one is given beside it: name one");
+            "a user is set both in the URI and separately: remove one");
       }
       name = encoded(user);
     }
