@@ -76,7 +76,9 @@ enum Kind {
   /** The source of truth fails. */
   FAILING_LOAD(true),
   /** A load takes longer than its lease, or never ends. */
-  LONG_LOAD(true);
+  LONG_LOAD(true),
+  /** For a second, the requests of one process to one server are delayed by the step's span. */
+  SLOW_LINK(true);
 
   private final boolean fault;
 

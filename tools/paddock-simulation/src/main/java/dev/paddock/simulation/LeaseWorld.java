@@ -84,12 +84,12 @@ final class LeaseWorld extends World {
   static final Set<String> BUCKETS = Set.of("858", "0", "1", "2", "500", "1023");
 
   private static final byte[] REGISTER = "register".getBytes(UTF_8);
-  private static final Duration COMMAND_TIMEOUT = Duration.ofMillis(100);
   private static final Duration OPENING = Duration.ofSeconds(2);
   private static final Duration LONGEST = Duration.ofSeconds(2);
 
   private final boolean redlock;
   private final int nodes;
+  private final Duration commandTimeout;
   private final Member[] processes = new Member[PROCESSES];
   private final Environment wires = networkEnvironment();
   private final List<Held> held = new ArrayList<>();
@@ -112,6 +112,8 @@ final class LeaseWorld extends World {
     super(seed, plan, PROCESSES, nodes + 1, random, traced);
     this.redlock = redlock;
     this.nodes = nodes;
+    // Over a slow link, one acquire can outlast several renewals of another holder.
+    commandTimeout = Duration.ofMillis(plan.has(Kind.SLOW_LINK) ? 1_000 : 100);
     for (int i = 0; i < nodes; i++) {
       // The key of a lease on one server is known from the first request for it.
       rules.add(redlock ? rules(i, StoreKey.of("pdk:{redlock}:l:" + NAME)) : null);
@@ -136,6 +138,9 @@ final class LeaseWorld extends World {
       long seed, UnaryOperator<Plan> cut, boolean traced, boolean redlock, int nodes) {
     SplittableRandom random = new SplittableRandom(seed);
     Plan plan = Plan.draw(random.split(), OPERATIONS, FAULTS, PROCESSES, nodes);
+    if (redlock && new SplittableRandom(~seed).nextInt(4) == 0) {
+      plan = RollingOutage.before(plan, random.split(), PROCESSES, nodes);
+    }
     return new LeaseWorld(seed, cut.apply(plan), random, traced, redlock, nodes);
   }
 
@@ -225,7 +230,7 @@ final class LeaseWorld extends World {
     }
 
     void open() {
-      StoreOptions options = new StoreOptions(OPENING, COMMAND_TIMEOUT);
+      StoreOptions options = new StoreOptions(OPENING, commandTimeout);
       CompletionStage<? extends LeaseStore> opening =
           redlock
               ? RedlockLeaseStore.openAsync(redlockNodes(), LONGEST, machine, options)
@@ -247,7 +252,7 @@ final class LeaseWorld extends World {
                     .holder("simulation")
                     .store((environment, given) -> store)
                     .environment(machine)
-                    .commandTimeout(COMMAND_TIMEOUT)
+                    .commandTimeout(commandTimeout)
                     .listener(this::onEvent)
                     .build();
           });
@@ -374,7 +379,7 @@ final class LeaseWorld extends World {
       }
       long took =
           process.machine.nanoTime() - beganClock - (process.machine.frozenNanos() - beganFrozen);
-      long cap = waitTime.plus(COMMAND_TIMEOUT.multipliedBy(redlock ? 6 : 3)).toNanos();
+      long cap = waitTime.plus(commandTimeout.multipliedBy(redlock ? 6 : 3)).toNanos();
       if (took > cap) {
         violate(
             Invariant.I11,

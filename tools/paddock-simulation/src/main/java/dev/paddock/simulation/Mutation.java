@@ -226,6 +226,13 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "if run == '' or epoch[1] ~= run or not epoch[2] then",
             "if false then"),
         of(
+            "restored-copy-counts",
+            "a restored copy counts although it may have replaced a contender's forgotten vote",
+            REDIS + "redlock_restore.lua",
+            Worlds.REDLOCK,
+            ", 'r', '1')",
+            ")"),
+        of(
             "minority-wins",
             "one server fewer than a majority is enough",
             "paddock-redis/src/main/java/dev/paddock/redis/RedlockGroup.java",

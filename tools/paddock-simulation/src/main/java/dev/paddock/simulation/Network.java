@@ -25,6 +25,7 @@ final class Network {
   private final Map<Kind, Double> rates = new EnumMap<>(Kind.class);
   private final long[][] requestOrder;
   private final long[][] replyOrder;
+  private final long[][] linkDelay;
   private final int[][] cutTo;
   private final int[][] cutFrom;
   private final int[] down;
@@ -44,6 +45,7 @@ final class Network {
     this.injected = injected;
     requestOrder = new long[processes][servers];
     replyOrder = new long[processes][servers];
+    linkDelay = new long[processes][servers];
     cutTo = new int[processes][servers];
     cutFrom = new int[processes][servers];
     down = new int[servers];
@@ -57,6 +59,10 @@ final class Network {
   void cut(int process, int server, boolean to, boolean from, int by) {
     cutTo[process][server] += to ? by : 0;
     cutFrom[process][server] += from ? by : 0;
+  }
+
+  void delay(int process, int server, long nanos) {
+    linkDelay[process][server] = nanos;
   }
 
   void down(int server, int by) {
@@ -118,7 +124,7 @@ final class Network {
    */
   RequestFate fate(int process, int server, RedisRequest request, BooleanSupplier isRepeatable) {
     boolean message = request.name().equals("MESSAGE");
-    long there = delayNanos();
+    long there = delayNanos() + (calm ? 0 : linkDelay[process][server]);
     long back = delayNanos();
     RequestFate fate = RequestFate.DELIVERED;
     if (message && hintless) {

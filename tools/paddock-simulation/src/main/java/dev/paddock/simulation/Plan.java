@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * What happens in one world, made from its seed: operations and faults with their times. Which
@@ -86,7 +87,7 @@ record Plan(List<Step> steps) {
     };
   }
 
-  private static boolean isOfServer(Kind kind) {
+  static boolean isOfServer(Kind kind) {
     return switch (kind) {
       case SERVER_STEP,
           SERVER_DOWN,
@@ -101,6 +102,15 @@ record Plan(List<Step> steps) {
           true;
       default -> false;
     };
+  }
+
+  /** This plan with one more step. */
+  Plan with(long atMicros, Kind kind, int who, long amount, long spanMicros) {
+    Step added = new Step(steps.size(), atMicros, kind, who, amount, spanMicros);
+    return new Plan(
+        Stream.concat(steps.stream(), Stream.of(added))
+            .sorted(Comparator.comparingLong(Step::atMicros))
+            .toList());
   }
 
   boolean has(Kind kind) {

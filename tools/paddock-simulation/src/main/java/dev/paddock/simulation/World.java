@@ -240,6 +240,11 @@ abstract class World {
         machine.freezeAt(
             (int) step.amount() % 12, nanos, why -> trace.add("process" + who, machine, () -> why));
       }
+      case SLOW_LINK -> {
+        network.delay(who, (int) step.amount(), nanos);
+        clockwork.after(
+            Duration.ofSeconds(1).toNanos(), () -> network.delay(who, (int) step.amount(), 0));
+      }
       case KILL -> kill(who);
       case WALL_STEP -> {
         long millis = (step.amount() - 500) * 10;

@@ -97,10 +97,11 @@ final class SimulationTest {
         boolean there =
             switch (kind) {
               case CACHE, BULK, OPTIONS, MIXED, ADOPTED -> true;
-              case TAGS -> fault != Kind.SERVER_STEP;
               case LEASE -> !ofCaches;
               case REDLOCK -> !ofCaches && fault != Kind.EVICTION;
+              default -> fault != Kind.SERVER_STEP;
             };
+        there &= fault != Kind.SLOW_LINK || kind == Worlds.REDLOCK;
         // What keeps no record of itself: the order of messages.
         if (fault.isFault() && there && fault != Kind.REORDER) {
           assertThat(met).as("faults of the world %s", kind).contains(fault);
