@@ -5,11 +5,13 @@
 package dev.paddock.simulation;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 
 import dev.paddock.AsyncBulkLoader;
 import dev.paddock.AsyncLoader;
 import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
+import dev.paddock.CacheConfiguration;
 import dev.paddock.CallOptions;
 import dev.paddock.Otherwise;
 import dev.paddock.Paddock;
@@ -107,6 +109,8 @@ final class CacheSettings {
   private void drawLimits() {
     option("maxConcurrentLoads", random.nextInt(1, 3), CacheBuilder::maxConcurrentLoads);
     option("maxQueuedLoads", random.nextInt(3), CacheBuilder::maxQueuedLoads);
+    option("maxQueuedInvalidations", random.nextInt(1, 4), CacheBuilder::maxQueuedInvalidations);
+    option("returnWhenQueued", true, CacheBuilder::returnWhenQueued);
     option("maxBulkSize", random.nextInt(1, 5), CacheBuilder::maxBulkSize);
     option("maxValueBytes", Values.LARGE, CacheBuilder::maxValueBytes);
     if (ownBulkLoader) {
@@ -151,6 +155,16 @@ final class CacheSettings {
 
   private Otherwise<String, String> otherwise() {
     return random.nextBoolean() ? Otherwise.fallback(key -> FALLBACK) : Otherwise.loadDegraded();
+  }
+
+  /** How long after an invalidation another process may serve what it has ended. */
+  static Duration lag(CacheConfiguration<?, ?> config, boolean byTag) {
+    Duration late = byTag ? requireNonNull(config.tagLag()) : Duration.ZERO;
+    if (config.nearMaximum() > 0) {
+      late = late.plus(config.nearTimeToLive());
+    }
+    // Clocks go at different speeds.
+    return late.isZero() ? late : late.multipliedBy(101).dividedBy(100).plusMillis(1);
   }
 
   StoreKey redisKey(String key) {

@@ -107,16 +107,6 @@ final class CacheWorld extends World {
     return servers.get(0);
   }
 
-  /** How long after an invalidation another process may serve what it has ended. */
-  private Duration late(boolean byTag) {
-    Duration late = byTag ? requireNonNull(config().tagLag()) : Duration.ZERO;
-    if (config().nearMaximum() > 0) {
-      late = late.plus(config().nearTimeToLive());
-    }
-    // Clocks go at different speeds.
-    return late.isZero() ? late : late.multipliedBy(101).dividedBy(100).plusMillis(1);
-  }
-
   /** One process, from its start to its death. */
   private final class Member {
     final int slot;
@@ -139,6 +129,9 @@ final class CacheWorld extends World {
 
     private long floorAge;
 
+    /** The moment at which it last queued an invalidation. */
+    private long queuedMoment;
+
     long ownFloor() {
       return floorAge == truth.age() ? floor : 0;
     }
@@ -150,7 +143,10 @@ final class CacheWorld extends World {
         floor = floorAge == truth.age() ? Math.max(floor, certain) : certain;
         floorAge = truth.age();
       }
-      Duration late = late(byTag);
+      if (config().returnWhenQueued() && queuedMoment > begun.moment()) {
+        return;
+      }
+      Duration late = CacheSettings.lag(config(), byTag);
       if (late.isZero()) {
         truth.raise(begun, certain);
       } else {
@@ -211,6 +207,8 @@ final class CacheWorld extends World {
           && started.leased()
           && started.key().endsWith(KEY)) {
         leasedLoads++;
+      } else if (event instanceof CacheEvent.InvalidationQueued) {
+        queuedMoment = truth.begin().moment();
       } else if (event instanceof CacheEvent.OutageServed) {
         unprovenNanos = clockwork.now();
       } else if (event instanceof CacheEvent.StoreFailed failed

@@ -49,7 +49,8 @@ final class OptionCoverageTest {
           "only reports state",
           "Cache.name Cache.configuration Cache.options Cache.isEnabled CallOptions.isBypassed"
               + " CallOptions.isMissExpected CallOptions.isStaleAllowed LoadContext.key"
-              + " LoadContext.isLeased LoadContext.isLeaseLost LoadContext.onLeaseLost",
+              + " LoadContext.isLeased LoadContext.isLeaseLost LoadContext.onLeaseLost"
+              + " Cache.queuedInvalidations",
           "is part of every run's setup or loader",
           "Builder.store Builder.environment Builder.listener Builder.build CacheBuilder.build"
               + " LoadContext.staleValue BulkContext.of",
