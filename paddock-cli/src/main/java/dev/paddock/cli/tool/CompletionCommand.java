@@ -45,7 +45,7 @@ public final class CompletionCommand implements Callable<Integer> {
           "benchmark",
           options(
               List.of("--help", "--quick", "--json", "--check"),
-              List.of("--only", "--redis", "--plot")),
+              List.of("--only", "--redis", "--plot", "--samples", "--publish")),
           "example",
           options(
               List.of("--help", "--compare"),

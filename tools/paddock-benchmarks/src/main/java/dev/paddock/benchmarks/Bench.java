@@ -100,7 +100,9 @@ final class Bench implements AutoCloseable {
     List<Long> pids = new ArrayList<>();
     pids.add(server.pid());
     more.forEach(each -> pids.add(each.pid()));
-    WorkerProcess worker = WorkerProcess.start(new Order.Hello(server.uri(), pids), arguments);
+    List<String> options = new ArrayList<>(arguments);
+    options.addAll(scale.jvmOptions());
+    WorkerProcess worker = WorkerProcess.start(new Order.Hello(server.uri(), pids), options);
     workers.add(worker);
     if (ending) {
       worker.destroy();

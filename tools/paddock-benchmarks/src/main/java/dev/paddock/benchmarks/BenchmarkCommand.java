@@ -36,20 +36,20 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
     name = "./paddock benchmark",
     customSynopsis =
-        "Usage: ./paddock benchmark [--quick] [--only=NAME[,NAME...]] [--json] [--check]%n"
+        "Usage: ./paddock benchmark [--quick] [--samples=N] [--only=NAME[,NAME...]] [--json] [--check]%n"
+            + "       ./paddock benchmark --publish=FILE%n"
             + "       ./paddock benchmark --redis=URI [--plot=FILE] [--quick] [--json]",
     synopsisHeading = "",
     description = {
-      "Measures each figure of Paddock beside its bound, in the same run and in turns, on a Redis"
-          + " of its own on the loopback interface. Prints a table; progress goes to standard"
-          + " error.",
+      "Runs Paddock and a baseline alternately on the same workload, on a local Redis that it"
+          + " starts. Prints a table; progress goes to standard error.",
       ""
     },
     footer = {
       "",
-      "Columns: Paddock and bound are medians; ratio is the median of the pairs' ratios, min-max"
-          + " its range (of the values where there is no bound).",
-      "Exit code: 0, also if a target is missed; 1 if a figure could not be measured."
+      "Paddock and baseline are medians. The ratio is the median over pairs of samples, and min-max"
+          + " is its range, or that of the values if there is no baseline.",
+      "Exit code: 0 even if a target is missed, 1 if a benchmark failed, 2 for wrong usage."
     },
     subcommands = WorkerCommand.class)
 public final class BenchmarkCommand implements Callable<Integer> {
@@ -67,17 +67,29 @@ public final class BenchmarkCommand implements Callable<Integer> {
 
   @Option(
       names = "--quick",
-      description = "fewer and shorter measurements: about 9 minutes in place of about 32")
+      description = "fewer and shorter samples: about 11 minutes instead of about 40")
   private boolean quick;
+
+  @Option(
+      names = "--samples",
+      paramLabel = "N",
+      description = "take N times as many samples of hits, fills, herds and writes (1 to 100)")
+  private int samples = 1;
+
+  @Option(
+      names = "--publish",
+      paramLabel = "FILE",
+      description = "update the tables and the chart in ./docs from the JSON of a complete run")
+  private @Nullable Path publish;
 
   @Option(
       names = "--only",
       paramLabel = "NAME",
       split = ",",
-      description = "measure only these figures")
+      description = "run only these benchmarks")
   private List<String> only = new ArrayList<>();
 
-  @Option(names = "--json", description = "print one JSON object in place of the table")
+  @Option(names = "--json", description = "print one JSON object instead of the table")
   private boolean json;
 
   @Option(names = "--check", description = "exit with 1 if a target is missed")
@@ -87,8 +99,8 @@ public final class BenchmarkCommand implements Callable<Integer> {
       names = "--redis",
       paramLabel = "URI",
       description = {
-        "measure this server instead, beside bare commands: round trip, hit, fill, herd, lease"
-            + " hand-over. Its data stays untouched; the keys of the run are removed in the end. A"
+        "measure this server against plain commands: round trip, hit, fill, herd and lock"
+            + " handover. Existing data is untouched, and the run deletes its own keys. The"
             + " password comes from the environment variable "
             + PASSWORD_VARIABLE
       })
@@ -97,7 +109,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
   @Option(
       names = "--plot",
       paramLabel = "FILE",
-      description = "with --redis: write the figures as bars, in text, to this new file")
+      description = "with --redis: write a text bar chart to this new file")
   private @Nullable Path plot;
 
   /** Makes the command. */
@@ -119,7 +131,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
             .setUsageHelpWidth(100)
             .setExpandAtFiles(false)
             .setParameterExceptionHandler(BenchmarkCommand::refuse);
-    List<String> footer = new ArrayList<>(List.of("", "Figures:"));
+    List<String> footer = new ArrayList<>(List.of("", "Benchmarks:"));
     for (Figure figure : Figure.values()) {
       footer.add(String.format("  %-12s %s", figure.title(), figure.summary()));
     }
@@ -134,8 +146,8 @@ public final class BenchmarkCommand implements Callable<Integer> {
       String first = unmatched.getUnmatched().get(0);
       return (first.startsWith("-")
               ? "Unknown option: '" + first.replaceFirst("(?s)^(--[\\w-]*|-.?).*", "$1") + "'"
-              : "an argument too many (not shown: it may hold a password)")
-          + "; a server is named by --redis URI, a password comes from "
+              : "unexpected argument (not shown: it may hold a password)")
+          + "; pass the server with --redis URI and the password in "
           + PASSWORD_VARIABLE;
     }
     String text = String.valueOf(e.getMessage());
@@ -145,7 +157,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
             // Of a list, the first part is complained of.
             .map(arg -> arg.replaceFirst("^--[a-z-]+=", "").split(",", -1)[0])
             .anyMatch(text::contains);
-    return repeats ? "an argument is out of place (not shown: it may hold a password)" : text;
+    return repeats ? "misplaced argument (not shown: it may hold a password)" : text;
   }
 
   private static int refuse(ParameterException e, String[] args) {
@@ -157,19 +169,28 @@ public final class BenchmarkCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (publish != null) {
+      if (Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().size() > 1) {
+        throw wrong("--publish cannot be combined with other options");
+      }
+      return Publication.publish(publish, Path.of("docs"), System.err);
+    }
+    if (samples < 1 || samples > 100) {
+      throw wrong("--samples must be between 1 and 100");
+    }
     String given = redis;
     if (given != null) {
-      if (!only.isEmpty() || check) {
-        throw wrong("--redis measures figures of its own: without --only and --check");
+      if (!only.isEmpty() || check || samples != 1) {
+        throw wrong("--redis cannot be combined with --only, --check or --samples");
       }
       String password = System.getenv(PASSWORD_VARIABLE);
       return runOn(given, password, quick ? 40 : 400, json, plot, System.out, System.err);
     }
     if (plot != null) {
-      throw wrong("--plot goes with --redis");
+      throw wrong("--plot requires --redis");
     }
     return run(
-        quick ? Scale.quickRun() : Scale.fullRun(),
+        quick ? Scale.quickRun(samples) : Scale.fullRun(samples),
         figures(),
         "./paddock benchmark" + arguments(),
         json,
@@ -229,7 +250,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
       progress.println(
           reason.contains("password")
               ? "A password is taken from " + PASSWORD_VARIABLE + " if the URI has none."
-              : "./paddock doctor says what may be wrong with it.");
+              : "./paddock doctor can help diagnose the problem.");
       return 1;
     }
     out.print(
@@ -251,12 +272,12 @@ public final class BenchmarkCommand implements Callable<Integer> {
   /** Looked at before anything is measured; empty if nothing speaks against it. */
   private static String whyNotWritten(Path plot) {
     if (Files.exists(plot, LinkOption.NOFOLLOW_LINKS)) {
-      return "it is there already";
+      return "the file already exists";
     }
     Path folder = plot.toAbsolutePath().getParent();
     return folder == null || !Files.isDirectory(folder)
-        ? "there is no such folder"
-        : Files.isWritable(folder) ? "" : "this user may not write to its folder";
+        ? "the directory does not exist"
+        : Files.isWritable(folder) ? "" : "the directory is not writable";
   }
 
   private String arguments() {
@@ -278,9 +299,9 @@ public final class BenchmarkCommand implements Callable<Integer> {
     for (String name : only) {
       if (!Figure.titles().contains(name)) {
         String message =
-            "--only: there is no figure \""
+            "--only: unknown benchmark \""
                 + name
-                + "\"; there are "
+                + "\"; choose from "
                 + String.join(", ", Figure.titles());
         CommandSpec known = spec;
         throw known == null
@@ -326,7 +347,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
       Thread.currentThread().interrupt();
       return 1;
     } catch (RuntimeException e) {
-      progress.println("Nothing can be measured: " + e);
+      progress.println("The benchmarks could not start: " + e);
       return 1;
     }
     JsonReport report =
@@ -334,6 +355,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
             command,
             began.toString(),
             Runtime.getRuntime().availableProcessors(),
+            Machine.describe(),
             Runtime.version().toString(),
             redis,
             scale.quick(),
@@ -345,7 +367,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
   }
 
   static int exitCode(List<Line> lines, List<Unmeasured> unmeasured, boolean check) {
-    boolean missed = lines.stream().anyMatch(line -> Boolean.FALSE.equals(line.reached()));
+    boolean missed = lines.stream().anyMatch(Line::missed);
     return !unmeasured.isEmpty() || (check && missed) ? 1 : 0;
   }
 

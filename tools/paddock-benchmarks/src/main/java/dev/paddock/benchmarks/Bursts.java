@@ -20,8 +20,12 @@ final class Bursts {
 
   private Bursts() {}
 
+  static int calls(Scale scale) {
+    return CALLS_PER_STORM_KEY * scale.stormKeys();
+  }
+
   static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    int calls = CALLS_PER_STORM_KEY * bench.scale().stormKeys();
+    int calls = calls(bench.scale());
     int rounds = bench.scale().hitPairs();
     Pairs rates = new Pairs();
     double[] loads = {0};
@@ -36,9 +40,7 @@ final class Bursts {
         }
       }
     }
-    return List.of(
-        Line.of(Figure.BURST, calls + " cached keys", "/s", rates, Target.ratioAtLeast(0.8)),
-        Line.of(Figure.BURST, "loads in all bursts", "", loads, Target.atMost(0)));
+    return List.of(Rows.burst(bench.scale()).of(rates), Rows.BURST_LOADS.of(loads));
   }
 
   private static Report.BurstRead order(WorkerProcess worker, Order.Burst order)

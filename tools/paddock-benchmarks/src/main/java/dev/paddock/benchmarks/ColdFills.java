@@ -12,9 +12,6 @@ import java.util.List;
 final class ColdFills {
   private static final int WARM_ROUNDS = 5;
 
-  /** As many in a quick run: with fewer, what is measured is how far the compiler has come. */
-  private static final int WARM_KEYS = 1000;
-
   private static final int STORM_THREADS = 64;
   private static final long STORM_LOAD_MICROS = 1000;
 
@@ -28,14 +25,14 @@ final class ColdFills {
     try (WorkerProcess worker = bench.startWorker()) {
       int round = 0;
       for (int i = 0; i < WARM_ROUNDS; i++) {
-        double ours = fill(worker, Way.PADDOCK, round++, WARM_KEYS, 1, 0).medianNanos();
-        double bound = fill(worker, Way.STEPS, round++, WARM_KEYS, 1, 0).medianNanos();
-        fill(worker, Way.OWN_SCRIPTS, round++, WARM_KEYS, 1, 0);
+        double ours = fill(worker, Way.PADDOCK, round++, scale.warmCalls(), 1, 0).medianNanos();
+        double bound = fill(worker, Way.STEPS, round++, scale.warmCalls(), 1, 0).medianNanos();
+        fill(worker, Way.OWN_SCRIPTS, round++, scale.warmCalls(), 1, 0);
         if (i == 0) {
           young.add(ours / 1e3, bound / 1e3);
         }
       }
-      for (int i = 0; i < scale.fillPairs(); i++) {
+      for (int i = 0; i < scale.samples() * scale.fillPairs(); i++) {
         double ours = fill(worker, Way.PADDOCK, round++, scale.fillKeys(), 1, 0).medianNanos();
         double bound = fill(worker, Way.STEPS, round++, scale.fillKeys(), 1, 0).medianNanos();
         double own = fill(worker, Way.OWN_SCRIPTS, round++, scale.fillKeys(), 1, 0).medianNanos();
@@ -44,35 +41,33 @@ final class ColdFills {
       }
     }
     return List.of(
-        Line.of(Figure.COLD_FILL, "", "us", steps, Target.ratioAtMost(1.15)),
-        Line.of(Figure.COLD_FILL, "against its own scripts by hand", "us", ownScripts, null),
-        Line.of(Figure.COLD_FILL, "first " + WARM_KEYS + " of a young JVM", "us", young, null));
+        Rows.COLD_FILL.of(steps),
+        Rows.COLD_FILL_VS_SCRIPTS.of(ownScripts),
+        Rows.firstFills(scale).of(young));
   }
 
   static List<Line> many(Bench bench) throws IOException, InterruptedException {
     Scale scale = bench.scale();
+    Pairs warmUp = new Pairs();
     Pairs pairs = new Pairs();
     List<Double> recipe = new ArrayList<>();
     try (WorkerProcess worker = bench.startWorker()) {
       int round = 0;
-      for (Way way :
-          List.of(Way.PADDOCK, Way.BARE, Way.RECIPE, Way.PADDOCK, Way.BARE, Way.RECIPE)) {
-        storm(worker, way, round++, scale.stormKeys() / 2);
+      for (int i = 0; i < WARM_ROUNDS; i++) {
+        double ours = storm(worker, Way.PADDOCK, round++, scale.stormKeys());
+        warmUp.add(ours, storm(worker, Way.BARE, round++, scale.stormKeys()));
+        storm(worker, Way.RECIPE, round++, scale.stormKeys());
       }
-      for (int i = 0; i < scale.stormPairs(); i++) {
+      for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
         double ours = storm(worker, Way.PADDOCK, round++, scale.stormKeys());
         pairs.add(ours, storm(worker, Way.BARE, round++, scale.stormKeys()));
         recipe.add(storm(worker, Way.RECIPE, round++, scale.stormKeys()));
       }
     }
     return List.of(
-        Line.of(Figure.FILLS, "", "/s", pairs, Target.ratioAtLeast(0.9)),
-        Line.of(
-            Figure.FILLS,
-            "the usual recipe, for comparison",
-            "/s",
-            recipe.stream().mapToDouble(Double::doubleValue).toArray(),
-            null));
+        Rows.FILLS.of(pairs),
+        Rows.FILLS_RECIPE.of(recipe.stream().mapToDouble(Double::doubleValue).toArray()),
+        Rows.FILLS_WARM_UP.of(warmUp));
   }
 
   private static double storm(WorkerProcess worker, Way way, int round, int keys)

@@ -28,6 +28,7 @@ final class CommandCounts {
     try (Paddock paddock =
             Paddock.newBuilder()
                 .store(LettuceRedis.connect(bench.server().uri()))
+                .connectTimeout(Duration.ofMinutes(1))
                 .listener(
                     event -> {
                       if (event instanceof CacheEvent.FillEnded) {
@@ -70,11 +71,9 @@ final class CommandCounts {
       }
       double refresh = Bench.commands(counter) / (double) calls;
       return List.of(
-          line("hit", hit, 1), line("cold fill", coldFill, 3), line("refresh", refresh, 3));
+          Rows.HIT_COMMANDS.of(hit),
+          Rows.FILL_COMMANDS.of(coldFill),
+          Rows.REFRESH_COMMANDS.of(refresh));
     }
-  }
-
-  private static Line line(String what, double commands, double most) {
-    return Line.of(Figure.COMMANDS, what, "", new double[] {commands}, Target.atMost(most));
   }
 }

@@ -10,19 +10,19 @@ import java.util.List;
 
 /** The figures, in the order of the table. */
 enum Figure {
-  HIT("hit", "reads of stored values, by threads with a key each, against plain GETs") {
+  HIT("hit", "hits with one key per thread, against plain Lettuce") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Throughput.hit(bench);
     }
   },
-  HOT_KEY("hot-key", "reads of one stored value by 64 threads, against plain GETs") {
+  HOT_KEY("hot-key", "hits on one key from 64 threads, against plain Lettuce") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Throughput.hotKey(bench);
     }
   },
-  JEDIS("jedis", "reads of stored values over Jedis, against a bare socket for each thread") {
+  JEDIS("jedis", "hits through Jedis, against one plain connection per thread") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Throughput.jedis(bench);
@@ -34,37 +34,43 @@ enum Figure {
       return Bursts.measure(bench);
     }
   },
-  COMMANDS("commands", "commands per hit, cold fill and refresh, as the server counts them") {
+  BULK("bulk", "getAll of 1,000 keys over a 200 ms round trip") {
+    @Override
+    List<Line> measure(Bench bench) {
+      return BulkReads.measure(bench);
+    }
+  },
+  COMMANDS("commands", "Redis commands per hit, cold fill and refresh") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return CommandCounts.measure(bench);
     }
   },
-  COLD_FILL("cold-fill", "time of a cold fill by one thread, against three commands in sequence") {
+  COLD_FILL("cold-fill", "latency of a cold fill, against three sequential commands") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return ColdFills.one(bench);
     }
   },
-  HERD("herd", "4 JVMs of 50 callers ask for a key that takes 200 ms to load") {
+  HERD("herd", "thundering herd: 4 JVMs of 50 callers read a key that takes 200 ms to load") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return bench.herds().lines();
     }
   },
-  HERD_SCALE("herd-scale", "commands of herds of 2, 4 and 8 JVMs, and of 200 callers in each") {
+  HERD_SCALE("herd-scale", "commands per herd with 2, 4 and 8 JVMs, and with 200 callers per JVM") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Herds.scale(bench);
     }
   },
-  FILLS("fills", "10,000 cold keys by 64 threads, with a loader of 1 ms, against the bare way") {
+  FILLS("fills", "10,000 cold keys, 64 threads and 1 ms loads, against minimal single-flight") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return ColdFills.many(bench);
     }
   },
-  LEASE("lease", "leases: alone, 4 JVMs of 4 threads on one, and by a majority of 5 servers") {
+  LEASE("lease", "locks: uncontended, contended by 4 JVMs of 4 threads, and Redlock on 5 servers") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Leases.measure(bench);
@@ -83,31 +89,33 @@ enum Figure {
       return SpringAdoption.measure(bench);
     }
   },
-  LIBRARIES("libraries", "herd, cold fill, hit and near hit beside those of other JVM libraries") {
+  LIBRARIES(
+      "libraries",
+      "herds, fills, hits and near hits, against Caffeine, Spring, Redisson and JetCache") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Libraries.measure(bench);
     }
   },
-  OUTAGE("outage", "200 callers while their server is frozen, killed, made a replica, filled up") {
+  OUTAGE("outage", "200 callers while Redis is frozen, killed, read-only or out of memory") {
     @Override
     List<Line> measure(Bench bench) throws InterruptedException {
       return Outages.measure(bench);
     }
   },
-  MEMORY("memory", "what is left in the process of keys read once; what an open flight takes") {
+  MEMORY("memory", "retained heap, heap per in-flight load, and Redis memory per entry") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return Memory.measure(bench);
     }
   },
-  CPU("cpu", "processor time of the JVMs and of Redis in a herd, against the bare way") {
+  CPU("cpu", "CPU time of the JVMs and Redis per herd, against minimal single-flight") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return bench.herds().cpuLines();
     }
   },
-  JOIN("join", "a caller that joins a flight, and allocation per hit, by JMH") {
+  JOIN("join", "time and allocation of a hit and of joining an in-flight load (JMH)") {
     @Override
     List<Line> measure(Bench bench) {
       return SingleOperations.measure(bench);

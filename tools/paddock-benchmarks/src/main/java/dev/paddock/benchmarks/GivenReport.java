@@ -23,9 +23,9 @@ final class GivenReport {
             "%-16s %25s %25s %7s  %s%n",
             "ms",
             "Paddock p50       p99",
-            "bare p50       p99",
+            "baseline p50       p99",
             "ratio",
-            "bare is"));
+            "baseline"));
     for (GivenServer.Measured each : all) {
       GivenServer.Quantiles ours = each.paddock();
       text.append(
@@ -55,7 +55,7 @@ final class GivenReport {
     StringBuilder text = new StringBuilder();
     text.append(
         String.format(
-            "p50 (#) and up to p99 (-), in ms; bars begin at 0, each block has its scale%n"));
+            "p50 (#) and up to p99 (-), in ms; bars begin at 0, each block has its own scale%n"));
     for (GivenServer.Measured each : all) {
       GivenServer.Quantiles ours = each.paddock();
       double most = Math.max(each.bare().p99(), ours == null ? 0 : ours.p99());
@@ -63,7 +63,7 @@ final class GivenReport {
       if (ours != null) {
         text.append(bar("Paddock", ours, most));
       }
-      text.append(bar("bare", each.bare(), most));
+      text.append(bar("baseline", each.bare(), most));
     }
     return text.toString();
   }

@@ -15,11 +15,10 @@ import java.util.concurrent.atomic.AtomicLong;
 final class Herds {
   private static final int YOUNG_PAIRS = 3;
   private static final int RECIPE_HERDS = 5;
-  private static final int WARM_KEYS = 1500;
+
   private static final int WARM_THREADS = 8;
   private static final long WARM_LOAD_MILLIS = 5;
   private static final int MANY_CALLERS = 200;
-  private static final int COMMANDS_PER_PROCESS = 6;
 
   /** From the order to the moment at which all ask: long enough for all threads to be there. */
   private static final long GATHER_MICROS = 60_000;
@@ -57,29 +56,25 @@ final class Herds {
   }
 
   List<Line> cpuLines() {
-    return List.of(
-        Line.of(Figure.CPU, "all JVMs, one herd", "ms", jvmCpu, Target.ratioAtMost(1.5)),
-        Line.of(Figure.CPU, "Redis, one herd", "ms", redisCpu, Target.ratioAtMost(1.5)));
+    return List.of(Rows.JVM_CPU.of(jvmCpu), Rows.REDIS_CPU.of(redisCpu));
   }
 
   static Herds measure(Bench bench) throws IOException, InterruptedException {
     Herds all = new Herds();
     Scale scale = bench.scale();
-    List<WorkerProcess> fleet = bench.fleet(scale.processes());
+
     Pairs youngP50 = new Pairs();
     Pairs youngP99 = new Pairs();
-    for (int i = 0; i < YOUNG_PAIRS; i++) {
-      Herd ours = run(bench, fleet, Way.PADDOCK, scale.callers(), scale.loadMillis());
-      Herd bare = run(bench, fleet, Way.BARE, scale.callers(), scale.loadMillis());
-      youngP50.add(ours.p50Millis(), bare.p50Millis());
-      youngP99.add(ours.p99Millis(), bare.p99Millis());
+    for (int i = 0; i < scale.samples() * scale.newFleets(); i++) {
+      firstHerds(bench, i % 2 == 0, youngP50, youngP99);
     }
+    List<WorkerProcess> fleet = bench.fleet(scale.processes());
     warm(bench, fleet);
 
     Pairs p50 = new Pairs();
     Pairs p99 = new Pairs();
     double mostLoads = 0;
-    for (int i = 0; i < scale.herds(); i++) {
+    for (int i = 0; i < scale.samples() * scale.herds(); i++) {
       Herd ours = run(bench, fleet, Way.PADDOCK, scale.callers(), scale.loadMillis());
       Herd bare = run(bench, fleet, Way.BARE, scale.callers(), scale.loadMillis());
       mostLoads = Math.max(mostLoads, ours.loads());
@@ -104,23 +99,46 @@ final class Herds {
         recipeCommands[i] = counted(bench, fleet, Way.RECIPE, scale.callers(), counter).commands();
       }
     }
-    all.lines.add(
-        Line.of(
-            Figure.HERD, "most loads of a herd", "", new double[] {mostLoads}, Target.atMost(1)));
-    all.lines.add(
-        Line.of(
-            Figure.HERD,
-            "commands",
-            "",
-            commands,
-            Target.atMost(COMMANDS_PER_PROCESS * scale.processes())));
-    all.lines.add(Line.of(Figure.HERD, "load to answer, p50", "ms", p50, Target.ratioAtMost(1.3)));
-    all.lines.add(Line.of(Figure.HERD, "load to answer, p99", "ms", p99, Target.ratioAtMost(1.5)));
-    all.lines.add(Line.of(Figure.HERD, "young JVMs, p50", "ms", youngP50, null));
-    all.lines.add(Line.of(Figure.HERD, "young JVMs, p99", "ms", youngP99, null));
-    all.lines.add(Line.of(Figure.HERD, "the usual recipe, commands", "", recipeCommands, null));
-    all.lines.add(Line.of(Figure.HERD, "the usual recipe, p50", "ms", recipeP50, null));
+    all.lines.add(Rows.HERD_LOADS.of(mostLoads));
+    all.lines.add(Rows.herdCommands(scale).of(commands));
+    all.lines.add(Rows.HERD_P50.of(p50));
+    all.lines.add(Rows.HERD_P99.of(p99));
+    all.lines.add(Rows.FIRST_HERDS_P50.of(youngP50));
+    all.lines.add(Rows.FIRST_HERDS_P99.of(youngP99));
+    all.lines.add(Rows.HERD_RECIPE_COMMANDS.of(recipeCommands));
+    all.lines.add(Rows.HERD_RECIPE_P50.of(recipeP50));
     return all;
+  }
+
+  /**
+   * The side that goes first also warms up Lettuce for the other, so fleets alternate the order.
+   */
+  private static void firstHerds(Bench bench, boolean paddockFirst, Pairs p50, Pairs p99)
+      throws IOException, InterruptedException {
+    Scale scale = bench.scale();
+    List<WorkerProcess> fleet = bench.freshFleet(scale.processes());
+    // Starts the caller threads and loads the reporting code, without touching a client.
+    run(bench, fleet, Way.UNCACHED, scale.callers(), WARM_LOAD_MILLIS);
+    for (int i = 0; i < YOUNG_PAIRS; i++) {
+      Herd first =
+          run(
+              bench,
+              fleet,
+              paddockFirst ? Way.PADDOCK : Way.BARE,
+              scale.callers(),
+              scale.loadMillis());
+      Herd second =
+          run(
+              bench,
+              fleet,
+              paddockFirst ? Way.BARE : Way.PADDOCK,
+              scale.callers(),
+              scale.loadMillis());
+      Herd ours = paddockFirst ? first : second;
+      Herd baseline = paddockFirst ? second : first;
+      p50.add(ours.p50Millis(), baseline.p50Millis());
+      p99.add(ours.p99Millis(), baseline.p99Millis());
+    }
   }
 
   static List<Line> scale(Bench bench) throws IOException, InterruptedException {
@@ -135,12 +153,7 @@ final class Herds {
     List<Line> lines = new ArrayList<>();
     int mostLoads = 0;
     try (CommandCounter counter = CommandCounter.on(bench.server())) {
-      for (Size size :
-          List.of(
-              new Size(scale.processes() / 2, scale.callers()),
-              new Size(scale.processes(), scale.callers()),
-              new Size(most, scale.callers()),
-              new Size(scale.processes(), MANY_CALLERS))) {
+      for (Size size : sizes(scale)) {
         List<WorkerProcess> some = fleet.subList(0, size.processes());
         Pairs commands = new Pairs();
         for (int i = 0; i < scale.countedHerds(); i++) {
@@ -149,22 +162,10 @@ final class Herds {
           mostLoads = Math.max(mostLoads, ours.loads());
           commands.add(ours.commands(), bare.commands());
         }
-        lines.add(
-            Line.of(
-                Figure.HERD_SCALE,
-                "commands, " + size.processes() + " JVMs x " + size.callers() + " callers",
-                "",
-                commands,
-                Target.atMost(COMMANDS_PER_PROCESS * size.processes())));
+        lines.add(Rows.herdScale(size).of(commands));
       }
     }
-    lines.add(
-        Line.of(
-            Figure.HERD_SCALE,
-            "most loads of a herd",
-            "",
-            new double[] {mostLoads},
-            Target.atMost(1)));
+    lines.add(Rows.HERD_SCALE_LOADS.of(mostLoads));
     return lines;
   }
 
@@ -174,7 +175,15 @@ final class Herds {
    * @param processes how many
    * @param callers in each of them
    */
-  private record Size(int processes, int callers) {}
+  record Size(int processes, int callers) {}
+
+  static List<Size> sizes(Scale scale) {
+    return List.of(
+        new Size(scale.processes() / 2, scale.callers()),
+        new Size(scale.processes(), scale.callers()),
+        new Size(2 * scale.processes(), scale.callers()),
+        new Size(scale.processes(), MANY_CALLERS));
+  }
 
   /** Lets the JVMs compile what a herd runs, for every client alike. */
   private static void warm(Bench bench, List<WorkerProcess> fleet) throws InterruptedException {
@@ -182,7 +191,8 @@ final class Herds {
       for (Way way : List.of(Way.PADDOCK, Way.BARE, Way.RECIPE)) {
         for (WorkerProcess worker : fleet) {
           String prefix = "warm-" + NUMBER.incrementAndGet() + "-";
-          worker.send(new Order.Fills(way, prefix, WARM_KEYS, WARM_THREADS, 0));
+          worker.send(
+              new Order.Fills(way, prefix, bench.scale().warmCalls() * 3 / 2, WARM_THREADS, 0));
         }
         for (WorkerProcess worker : fleet) {
           worker.await(Report.Filled.class, Bench.LIMIT);
@@ -223,7 +233,7 @@ final class Herds {
     double redis = redisCpuMillis(bench) - redisBefore;
     List<Long> loadEnds = reports.stream().flatMap(each -> each.loadEndMicros().stream()).toList();
     if (loadEnds.isEmpty()) {
-      throw new BenchmarkException("nobody has loaded", null);
+      throw new BenchmarkException("no caller ran the loader", null);
     }
     long loaded = Collections.min(loadEnds);
     double[] waits =

@@ -52,6 +52,17 @@ final class Holds {
 
   /** From the end of a hold to the beginning of the next, where somebody was waiting already. */
   double handOverMicros(double part) {
+    if (!hasHandOver()) {
+      throw new BenchmarkException("no thread waited for the lock", null);
+    }
+    return Pairs.quantile(part, handOvers());
+  }
+
+  boolean hasHandOver() {
+    return handOvers().length > 0;
+  }
+
+  private double[] handOvers() {
     // The earliest that any of the later holds was asked for.
     long[] asked = new long[inOrder.size()];
     long earliest = Long.MAX_VALUE;
@@ -67,16 +78,13 @@ final class Holds {
         gaps[count++] = inOrder.get(i).beganMicros() - freed;
       }
     }
-    if (count == 0) {
-      throw new BenchmarkException("nobody has waited for the lease", null);
-    }
-    return Pairs.quantile(part, Arrays.copyOf(gaps, count));
+    return Arrays.copyOf(gaps, count);
   }
 
   double longestWaitMicros() {
     return inOrder.stream()
         .mapToLong(hold -> hold.beganMicros() - hold.askedMicros())
         .max()
-        .orElseThrow(() -> new BenchmarkException("nobody has held the lease", null));
+        .orElseThrow(() -> new BenchmarkException("no thread acquired the lock", null));
   }
 }

@@ -4,16 +4,24 @@
  */
 package dev.paddock.benchmarks;
 
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** JSON, one line for each value. */
 final class Json {
-  private static final JsonMapper MAPPER = JsonMapper.builder().build();
+  private static final JsonMapper MAPPER =
+      JsonMapper.builder()
+          .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+          .build();
 
   private Json() {}
 
   static String write(Object value) {
     return MAPPER.writeValueAsString(value);
+  }
+
+  static String writeIndented(Object value) {
+    return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value) + "\n";
   }
 
   static <T> T read(String text, Class<T> type) {

@@ -12,6 +12,7 @@ import java.util.List;
  * @param command the command line
  * @param began when, ISO 8601
  * @param processors of the machine
+ * @param machine the CPU model and the operating system
  * @param java the version
  * @param redis the version
  * @param quick whether sizes were reduced
@@ -22,6 +23,7 @@ record JsonReport(
     String command,
     String began,
     int processors,
+    String machine,
     String java,
     String redis,
     boolean quick,

@@ -11,8 +11,6 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Leases: one that nobody else wants, one that threads in many processes want, and one by a
@@ -21,27 +19,17 @@ import org.jspecify.annotations.Nullable;
 final class Leases {
   private static final int WARM_ROUNDS = 15;
 
-  /** As many in a quick run: with fewer, what is measured is how far the compiler has come. */
-  private static final int WARM_COUNT = 1000;
-
   private static final int SERVERS = 5;
-  private static final int WARM_MAJORITY = 1000;
-
-  private static final int THREADS = 4;
-  private static final long HOLD_MICROS = 1000;
+  private static final LockSample.Workload NO_PAUSES = new LockSample.Workload(1000, 0, 0);
 
   /** Long enough for others to get it, short enough for some to be waiting at all times. */
-  private static final long AWAY_MICROS = 10_000;
-
-  /** From the order to the moment at which all begin. */
-  private static final long GATHER_MICROS = 60_000;
+  private static final LockSample.Workload PAUSES = new LockSample.Workload(1000, 10_000, 0);
 
   private Leases() {}
 
   static List<Line> measure(Bench bench) throws IOException, InterruptedException {
     List<Line> lines = new ArrayList<>(alone(bench));
-    double[] commands = {commandsAlone(bench)};
-    lines.add(Line.of(Figure.LEASE, "alone, commands", "", commands, Target.atMost(2)));
+    lines.add(Rows.LOCK_COMMANDS.of(commandsAlone(bench)));
     lines.addAll(contended(bench));
     lines.addAll(byMajority(bench));
     return lines;
@@ -53,20 +41,18 @@ final class Leases {
     Pairs pairs = new Pairs();
     try (WorkerProcess worker = bench.startWorker()) {
       for (int i = 0; i < WARM_ROUNDS; i++) {
-        double ours = alone(worker, Way.PADDOCK, WARM_COUNT);
-        double bound = alone(worker, Way.RECIPE, WARM_COUNT);
+        double ours = alone(worker, Way.PADDOCK, scale.warmCalls());
+        double bound = alone(worker, Way.RECIPE, scale.warmCalls());
         if (i == 0) {
           young.add(ours, bound);
         }
       }
-      for (int i = 0; i < scale.hitPairs(); i++) {
+      for (int i = 0; i < scale.samples() * scale.hitPairs(); i++) {
         double ours = alone(worker, Way.PADDOCK, scale.fillKeys());
         pairs.add(ours, alone(worker, Way.RECIPE, scale.fillKeys()));
       }
     }
-    return List.of(
-        Line.of(Figure.LEASE, "alone, acquire and release", "us", pairs, Target.ratioAtMost(1.25)),
-        Line.of(Figure.LEASE, "alone, first " + WARM_COUNT + " of a young JVM", "us", young, null));
+    return List.of(Rows.LOCK.of(pairs), Rows.firstLocks(scale).of(young));
   }
 
   private static double alone(WorkerProcess worker, Way way, int count)
@@ -93,14 +79,14 @@ final class Leases {
     Scale scale = bench.scale();
     List<WorkerProcess> fleet = bench.fleet(scale.processes());
     for (int i = 0; i < 2; i++) {
-      contend(fleet, Way.PADDOCK, AWAY_MICROS, scale.warmMillis());
-      contend(fleet, Way.RECIPE, AWAY_MICROS, scale.warmMillis());
+      LockSample.take(fleet, Way.PADDOCK, PAUSES, scale.warmMillis());
+      LockSample.take(fleet, Way.RECIPE, PAUSES, scale.warmMillis());
     }
     Slices away = new Slices();
     Slices atOnce = new Slices();
     for (int i = 0; i < scale.leasePairs(); i++) {
-      away.add(fleet, AWAY_MICROS, scale.leaseMillis());
-      atOnce.add(fleet, 0, scale.leaseMillis());
+      away.add(fleet, PAUSES, scale.leaseMillis());
+      atOnce.add(fleet, NO_PAUSES, scale.leaseMillis());
     }
     Pairs commands = new Pairs();
     try (CommandCounter counter = CommandCounter.on(bench.server())) {
@@ -109,16 +95,13 @@ final class Leases {
         commands.add(ours, counted(bench, fleet, Way.RECIPE, counter));
       }
     }
-    String many = scale.processes() + " JVMs x " + THREADS;
     return List.of(
-        Line.of(Figure.LEASE, many + ", holds", "/s", away.rate, Target.ratioAtLeast(1.5)),
-        Line.of(
-            Figure.LEASE, many + ", hand-over p50", "ms", away.handOver, Target.ratioAtMost(0.8)),
-        Line.of(
-            Figure.LEASE, many + ", longest wait", "ms", away.longest, Target.ratioAtMost(0.25)),
-        Line.of(Figure.LEASE, many + ", commands a hold", "", commands, Target.atMost(6)),
-        Line.of(Figure.LEASE, "never away, holds", "/s", atOnce.rate, null),
-        Line.of(Figure.LEASE, "never away, longest wait", "ms", atOnce.longest, null));
+        Rows.lockRate(scale).of(away.rate),
+        Rows.lockHandover(scale).of(away.handOver),
+        Rows.lockWait(scale).of(away.longest),
+        Rows.lockCommands(scale).of(commands),
+        Rows.NO_PAUSE_RATE.of(atOnce.rate),
+        Rows.NO_PAUSE_WAIT.of(atOnce.longest));
   }
 
   /** What slices of both ways came to. */
@@ -127,37 +110,15 @@ final class Leases {
     final Pairs handOver = new Pairs();
     final Pairs longest = new Pairs();
 
-    void add(List<WorkerProcess> fleet, long awayMicros, long millis) throws InterruptedException {
-      Slice ours = contend(fleet, Way.PADDOCK, awayMicros, millis);
-      Slice recipe = contend(fleet, Way.RECIPE, awayMicros, millis);
+    void add(List<WorkerProcess> fleet, LockSample.Workload work, long millis)
+        throws InterruptedException {
+      LockSample ours = LockSample.take(fleet, Way.PADDOCK, work, millis);
+      LockSample recipe = LockSample.take(fleet, Way.RECIPE, work, millis);
       rate.add(ours.perSecond(), recipe.perSecond());
       handOver.add(
           ours.holds().handOverMicros(0.5) / 1e3, recipe.holds().handOverMicros(0.5) / 1e3);
-      longest.add(ours.holds().longestWaitMicros() / 1e3, recipe.holds().longestWaitMicros() / 1e3);
+      longest.add(ours.longestWaitMillis(), recipe.longestWaitMillis());
     }
-  }
-
-  /**
-   * Some time in which all want one lease.
-   *
-   * @param holds all holds, also those for which somebody was still waiting at the end
-   * @param perSecond how many began in this time
-   */
-  private record Slice(Holds holds, double perSecond) {}
-
-  private static Slice contend(List<WorkerProcess> fleet, Way way, long awayMicros, long millis)
-      throws InterruptedException {
-    long start = WallClock.micros() + GATHER_MICROS;
-    for (WorkerProcess worker : fleet) {
-      worker.send(
-          new Order.Contend(way, "wanted", THREADS, start, millis, HOLD_MICROS, awayMicros, 0));
-    }
-    List<Hold> all = new ArrayList<>();
-    for (WorkerProcess worker : fleet) {
-      all.addAll(worker.await(Report.Contended.class, Bench.LIMIT).holds());
-    }
-    Holds holds = new Holds(all);
-    return new Slice(holds, holds.perSecond(start, start + TimeUnit.MILLISECONDS.toMicros(millis)));
   }
 
   private static List<Line> byMajority(Bench bench) throws IOException, InterruptedException {
@@ -169,25 +130,25 @@ final class Leases {
       List<String> uris = servers.stream().map(RedisServerProcess::uri).toList();
       LettuceRedis.redlock(uris).bootstrap(RedlockBootstrap.NEW_SERVERS);
       try (WorkerProcess worker = bench.startWorker(servers)) {
-        byMajority(worker, uris, false, WARM_MAJORITY);
-        byMajority(worker, uris, true, WARM_MAJORITY);
+        byMajority(worker, uris, false, bench.scale().warmCalls());
+        byMajority(worker, uris, true, bench.scale().warmCalls());
         int count = bench.scale().majorityPairs();
         Report.Paired one = byMajority(worker, uris, false, count);
         Report.Paired two = byMajority(worker, uris, true, count);
         // ACQUIRE and RELEASE, and in the second case COMMIT; now and then a look at the server.
         if (one.scripts() > 2.5 || two.scripts() < 3) {
           throw new IllegalStateException(
-              "not the rounds that were to be measured: "
+              "unexpected number of Redlock rounds: "
                   + one.scripts()
                   + " and "
                   + two.scripts()
-                  + " scripts a lease on each server");
+                  + " scripts per lock on each server");
         }
         return List.of(
-            line("one round", one, one.boundNanos(), Target.ratioAtMost(1.6)),
-            line("with COMMIT", two, two.boundNanos(), Target.ratioAtMost(2.6)),
-            line("one round, by hand", one, one.handNanos(), null),
-            line("with COMMIT, by hand", two, two.handNanos(), null));
+            line(Rows.REDLOCK, one, one.boundNanos()),
+            line(Rows.REDLOCK_COMMIT, two, two.boundNanos()),
+            line(Rows.REDLOCK_VS_SCRIPTS, one, one.handNanos()),
+            line(Rows.REDLOCK_COMMIT_VS_SCRIPTS, two, two.handNanos()));
       }
     } finally {
       servers.forEach(RedisServerProcess::close);
@@ -201,13 +162,12 @@ final class Leases {
     return worker.await(Report.Paired.class, Bench.LIMIT);
   }
 
-  private static Line line(
-      String what, Report.Paired report, List<Long> boundNanos, @Nullable Target target) {
+  private static Line line(Row row, Report.Paired report, List<Long> boundNanos) {
     Pairs pairs = new Pairs();
     for (int i = 0; i < report.nanos().size(); i++) {
       pairs.add(report.nanos().get(i) / 1e3, boundNanos.get(i) / 1e3);
     }
-    return Line.of(Figure.LEASE, "quorum, " + what, "us", pairs, target);
+    return row.of(pairs);
   }
 
   /** Runs beside MONITOR, which slows Redis down, so times are not looked at. */
@@ -215,9 +175,10 @@ final class Leases {
       Bench bench, List<WorkerProcess> fleet, Way way, CommandCounter counter)
       throws InterruptedException {
     counter.reset();
-    int holds = contend(fleet, way, AWAY_MICROS, bench.scale().leaseMillis()).holds().count();
+    int holds =
+        LockSample.takeOnce(fleet, way, PAUSES, bench.scale().leaseMillis()).holds().count();
     double commands = Bench.commandsAtRest(counter);
-    bench.say("  " + way + ", " + holds + " holds: " + counter.counts());
+    bench.say("  " + way + ", " + holds + " acquisitions: " + counter.counts());
     return commands / holds;
   }
 }

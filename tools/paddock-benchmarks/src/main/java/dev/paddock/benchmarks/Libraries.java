@@ -17,7 +17,7 @@ import java.util.Map;
  * the other library. Which call of it is used is said at its reader.
  */
 final class Libraries {
-  private static final int[] HIT_THREADS = {1, 16};
+
   private static final int MANY_THREADS = 16;
   private static final long MANY_LOAD_MICROS = 1000;
 
@@ -30,15 +30,14 @@ final class Libraries {
   private static final int WARM_KEYS_MIN = 10;
 
   /** Those that load. Caffeine keeps its values in the process. */
-  private static final List<Way> LOADING =
+  static final List<Way> LOADING =
       List.of(Way.CAFFEINE, Way.SPRING, Way.SPRING_LOCKING, Way.REDISSON, Way.JETCACHE);
 
-  private static final List<Way> REMOTE =
+  static final List<Way> REMOTE =
       List.of(Way.SPRING, Way.SPRING_LOCKING, Way.REDISSON, Way.JETCACHE);
 
   /** Those that keep values in the process. */
-  private static final List<Way> NEAR =
-      List.of(Way.CAFFEINE, Way.REDISSON_NEAR, Way.JETCACHE_TWO_LEVELS);
+  static final List<Way> NEAR = List.of(Way.CAFFEINE, Way.REDISSON_NEAR, Way.JETCACHE_TWO_LEVELS);
 
   private final Bench bench;
   private final Scale scale;
@@ -74,21 +73,19 @@ final class Libraries {
     }
   }
 
-  private static String name(Way library) {
+  static String name(Way library) {
     return switch (library) {
       case CAFFEINE -> "Caffeine";
       case SPRING -> "Spring";
       case SPRING_LOCKING -> "Spring locking";
       case REDISSON, REDISSON_NEAR -> "Redisson";
       case JETCACHE, JETCACHE_TWO_LEVELS -> "JetCache";
-      default -> throw new IllegalArgumentException(library + " is no library");
+      default -> throw new IllegalArgumentException(library + " is not a library");
     };
   }
 
-  private void add(String what, String unit, Sides sides) {
-    sides.pairs.forEach(
-        (library, pairs) ->
-            lines.add(Line.of(Figure.LIBRARIES, what + ": " + name(library), unit, pairs, null)));
+  private void add(LibraryMetric metric, Sides sides) {
+    sides.pairs.forEach((library, pairs) -> lines.add(metric.row(library).of(pairs)));
   }
 
   // ---------------------------------------------------------------- herds
@@ -125,10 +122,10 @@ final class Libraries {
     for (Way way : LOADING) {
       loads.add(way, most(mostLoads, Way.PADDOCK), most(mostLoads, way));
     }
-    add("most loads", "", loads);
-    add("commands", "", commands);
-    add("p50", "ms", p50);
-    add("p99", "ms", p99);
+    add(LibraryMetric.LOADS, loads);
+    add(LibraryMetric.COMMANDS, commands);
+    add(LibraryMetric.P50, p50);
+    add(LibraryMetric.P99, p99);
   }
 
   private static double most(Map<Way, Double> mostLoads, Way way) {
@@ -174,7 +171,8 @@ final class Libraries {
     List<Way> all = new ArrayList<>(REMOTE);
     all.add(0, Way.PADDOCK);
     for (Way way : all) {
-      fill(worker, way, 2 * scale.fillKeys(), 1, 0);
+      fill(worker, way, 2 * scale.warmCalls(), 1, 0);
+      storm(worker, way);
     }
     Sides one = new Sides();
     for (int i = 0; i < scale.libraryRounds(); i++) {
@@ -183,7 +181,7 @@ final class Libraries {
         one.add(way, ours, fill(worker, way, scale.fillKeys(), 1, 0).medianNanos() / 1e3);
       }
     }
-    add("cold fill", "us", one);
+    add(LibraryMetric.COLD_FILL, one);
     Sides many = new Sides();
     for (int i = 0; i < scale.stormPairs(); i++) {
       double ours = storm(worker, Way.PADDOCK);
@@ -191,7 +189,7 @@ final class Libraries {
         many.add(way, ours, storm(worker, way));
       }
     }
-    add("fills", "/s", many);
+    add(LibraryMetric.FILLS, many);
   }
 
   private double storm(WorkerProcess worker, Way way) throws InterruptedException {
@@ -208,31 +206,25 @@ final class Libraries {
   // ---------------------------------------------------------------- hits
 
   private void hits(WorkerProcess worker) throws InterruptedException {
-    for (int threads : HIT_THREADS) {
-      add(
-          "hit, " + threads + (threads == 1 ? " thread" : " threads"),
-          "/s",
-          slices(worker, Way.PADDOCK, REMOTE, threads));
-    }
+    int rounds = scale.libraryRounds();
+    add(LibraryMetric.HIT_1, slices(worker, Way.PADDOCK, REMOTE, 1, rounds));
+    add(LibraryMetric.HIT_16, slices(worker, Way.PADDOCK, REMOTE, MANY_THREADS, rounds));
   }
 
   private void nearHits(WorkerProcess worker) throws InterruptedException {
-    for (int threads : HIT_THREADS) {
-      add(
-          "near hit, " + threads + (threads == 1 ? " thread" : " threads"),
-          "/s",
-          slices(worker, Way.PADDOCK_NEAR, NEAR, threads));
-    }
+    int rounds = scale.samples() * scale.libraryRounds();
+    add(LibraryMetric.NEAR_1, slices(worker, Way.PADDOCK_NEAR, NEAR, 1, rounds));
+    add(LibraryMetric.NEAR_16, slices(worker, Way.PADDOCK_NEAR, NEAR, MANY_THREADS, rounds));
   }
 
-  private Sides slices(WorkerProcess worker, Way ours, List<Way> theirs, int threads)
+  private Sides slices(WorkerProcess worker, Way ours, List<Way> theirs, int threads, int rounds)
       throws InterruptedException {
     Throughput.slice(worker, ours, threads, false, scale.warmMillis());
     for (Way way : theirs) {
       Throughput.slice(worker, way, threads, false, scale.warmMillis());
     }
     Sides pairs = new Sides();
-    for (int i = 0; i < scale.libraryRounds(); i++) {
+    for (int i = 0; i < rounds; i++) {
       double reads = Throughput.slice(worker, ours, threads, false, scale.sliceMillis());
       for (Way way : theirs) {
         pairs.add(way, reads, Throughput.slice(worker, way, threads, false, scale.sliceMillis()));
@@ -246,10 +238,7 @@ final class Libraries {
   private void lateFills(WorkerProcess worker) throws InterruptedException {
     double ours = outdated(worker, Way.PADDOCK);
     for (Way way : LOADING) {
-      String what = "late fills: " + name(way);
-      double theirs = outdated(worker, way);
-      // No ratio: none is the best on either side.
-      lines.add(new Line(Figure.LIBRARIES.title(), what, "", ours, theirs, null, null, null, null));
+      lines.add(LibraryMetric.LATE_FILLS.row(way).ofCounts(ours, outdated(worker, way)));
     }
   }
 

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * One line of the table.
  *
  * @param figure the name of the figure
- * @param what which part of it
+ * @param what the stable identifier of the row
+ * @param label the name of the row in tables
  * @param unit of the two values; empty for a count
  * @param paddock Paddock's value, a median
  * @param bound the bound's, a median; null if there is none
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 record Line(
     String figure,
     String what,
+    String label,
     String unit,
     double paddock,
     @Nullable Double bound,
@@ -31,33 +33,8 @@ record Line(
     @Nullable Double max,
     @Nullable Target target) {
 
-  /** A line of pairs. */
-  static Line of(Figure figure, String what, String unit, Pairs pairs, @Nullable Target target) {
-    return new Line(
-        figure.title(),
-        what,
-        unit,
-        pairs.ours(),
-        pairs.bound(),
-        pairs.ratio(),
-        pairs.minRatio(),
-        pairs.maxRatio(),
-        target);
-  }
-
-  /** A line of values that stand for themselves. */
-  static Line of(
-      Figure figure, String what, String unit, double[] values, @Nullable Target target) {
-    return new Line(
-        figure.title(),
-        what,
-        unit,
-        Pairs.median(values),
-        null,
-        null,
-        values.length == 1 ? null : Double.valueOf(Pairs.quantile(Double.MIN_VALUE, values)),
-        values.length == 1 ? null : Double.valueOf(Pairs.quantile(1, values)),
-        target);
+  boolean missed() {
+    return Boolean.FALSE.equals(reached());
   }
 
   /** Tells whether the target is reached; null if there is none. */
@@ -69,7 +46,7 @@ record Line(
     }
     Double compared = hoped.of() == Target.Of.RATIO ? ratio : Double.valueOf(paddock);
     if (compared == null) {
-      throw new IllegalStateException(figure + " has no bound to compare with");
+      throw new IllegalStateException(figure + " has no baseline to compare with");
     }
     return hoped.isReached(compared);
   }

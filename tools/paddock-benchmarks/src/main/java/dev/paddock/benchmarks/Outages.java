@@ -21,6 +21,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** What 200 callers of 10 keys notice of a server that fails under them. */
 final class Outages {
@@ -35,7 +37,7 @@ final class Outages {
 
   /** What is done to the server. */
   private enum Kind {
-    FROZEN("frozen") {
+    FROZEN("frozen", "frozen") {
       @Override
       void begin(RedisServerProcess server) {
         server.pause();
@@ -46,7 +48,7 @@ final class Outages {
         server.resume();
       }
     },
-    KILLED("killed") {
+    KILLED("killed", "killed") {
       @Override
       void begin(RedisServerProcess server) {
         server.kill();
@@ -57,7 +59,7 @@ final class Outages {
         server.restart();
       }
     },
-    REPLICA("a replica") {
+    REPLICA("a replica", "read-only") {
       @Override
       void begin(RedisServerProcess server) {
         server.console().command("REPLICAOF", "127.0.0.1", "1");
@@ -68,7 +70,7 @@ final class Outages {
         server.console().command("REPLICAOF", "NO", "ONE");
       }
     },
-    FULL("full") {
+    FULL("full", "out of memory") {
       @Override
       void begin(RedisServerProcess server) {
         server.console().command("CONFIG", "SET", "maxmemory", "1");
@@ -80,10 +82,27 @@ final class Outages {
       }
     };
 
-    private final String title;
+    private final String id;
+    private final String label;
 
-    Kind(String title) {
-      this.title = title;
+    Kind(String id, String label) {
+      this.id = id;
+      this.label = label;
+    }
+
+    List<Row> rows(long outageMillis) {
+      double maxLoads = 1 + Math.floor((double) outageMillis / OUTAGE_TTL.toMillis());
+      double maxMillis = LOAD_MILLIS + COMMAND_TIMEOUT.toMillis();
+      return List.of(
+          row("p99 of a call", "latency p99", "ms", maxMillis),
+          row("loads of a key, at most", "max loads per key", "", maxLoads),
+          row("calls that failed", "failed calls", "", 0),
+          row("back after", "recovery time", "ms", BACK_MILLIS));
+    }
+
+    private Row row(String metricId, String metric, String unit, double limit) {
+      return new Row(
+          Figure.OUTAGE, id + ", " + metricId, metric + ": " + label, unit, Target.atMost(limit));
     }
 
     abstract void begin(RedisServerProcess server);
@@ -100,6 +119,7 @@ final class Outages {
     private final AtomicInteger failures = new AtomicInteger();
     private final AtomicBoolean stop = new AtomicBoolean();
     private final CountDownLatch done = new CountDownLatch(CALLERS);
+    private final CountDownLatch answeredDuringOutage = new CountDownLatch(1);
     private volatile String phase = "before";
 
     Run(RedisServerProcess server, Cache<String, String> cache) {
@@ -125,6 +145,7 @@ final class Outages {
           }
           if (now.equals("during")) {
             millis.add((System.nanoTime() - begin) / 1e6);
+            answeredDuringOutage.countDown();
           }
           TimeUnit.MILLISECONDS.sleep(PACE_MILLIS);
         }
@@ -146,6 +167,9 @@ final class Outages {
       kind.begin(server);
       phase = "during";
       TimeUnit.MILLISECONDS.sleep(outageMillis);
+      if (!answeredDuringOutage.await(1, TimeUnit.MINUTES)) {
+        throw new BenchmarkException("no call returned during the outage", null);
+      }
       // Whoever asks afterwards has the server fill the key, which is one more.
       double[] perKey = new double[KEYS];
       for (int i = 0; i < KEYS; i++) {
@@ -167,22 +191,11 @@ final class Outages {
         throw new BenchmarkException("callers did not come back from the outage", null);
       }
       double[] times = millis.stream().mapToDouble(Double::doubleValue).toArray();
-      double mostLoads = 1 + Math.floor((double) outageMillis / OUTAGE_TTL.toMillis());
-      double mostMillis = LOAD_MILLIS + COMMAND_TIMEOUT.toMillis();
-      return List.of(
-          line(kind, "p99 of a call", "ms", Pairs.quantile(0.99, times), mostMillis),
-          line(kind, "loads of a key, at most", "", Pairs.quantile(1, perKey), mostLoads),
-          line(kind, "calls that failed", "", failures.get(), 0),
-          line(kind, "back after", "ms", back, BACK_MILLIS));
-    }
-
-    private static Line line(Kind kind, String what, String unit, double value, double atMost) {
-      return Line.of(
-          Figure.OUTAGE,
-          kind.title + ", " + what,
-          unit,
-          new double[] {value},
-          Target.atMost(atMost));
+      double[] values = {
+        Pairs.quantile(0.99, times), Pairs.quantile(1, perKey), failures.get(), back
+      };
+      List<Row> rows = kind.rows(outageMillis);
+      return IntStream.range(0, values.length).mapToObj(i -> rows.get(i).of(values[i])).toList();
     }
 
     private boolean isStored(String key) {
@@ -197,10 +210,16 @@ final class Outages {
 
   private Outages() {}
 
+  static List<Row> rows(Scale scale) {
+    return Stream.of(Kind.values())
+        .flatMap(kind -> kind.rows(scale.outageMillis()).stream())
+        .toList();
+  }
+
   static List<Line> measure(Bench bench) throws InterruptedException {
     List<Line> lines = new ArrayList<>();
     for (Kind kind : Kind.values()) {
-      bench.say("  " + kind.title);
+      bench.say("  " + kind.label);
       try (RedisServerProcess server = RedisServerProcess.start();
           Paddock paddock =
               Paddock.newBuilder()
@@ -213,7 +232,12 @@ final class Outages {
                 .timeToLive(Duration.ofMinutes(10))
                 .outageTimeToLive(OUTAGE_TTL)
                 .build();
-        lines.addAll(new Run(server, cache).measure(kind, bench.scale().outageMillis()));
+        Run run = new Run(server, cache);
+        try {
+          lines.addAll(run.measure(kind, bench.scale().outageMillis()));
+        } finally {
+          run.stop.set(true);
+        }
       }
     }
     return lines;

@@ -25,13 +25,17 @@ final class PaddockReader implements AsyncReader, InvalidatingReader {
   }
 
   private PaddockReader(StoreFactory store, boolean near) {
-    // A machine that is busy starting JVMs is slow to connect, which is not what is measured.
-    paddock = Paddock.newBuilder().store(store).connectTimeout(Duration.ofMinutes(1)).build();
+    paddock = connect(store);
     CacheBuilder<String, byte[]> builder =
         paddock
             .<String, byte[]>cache(near ? "bench-near" : "bench", Codecs.bytes())
             .timeToLive(Duration.ofMillis(LuaScript.TTL_MILLIS));
     cache = near ? builder.nearMaxEntries(NEAR_ENTRIES).build() : builder.build();
+  }
+
+  /** Allows for a busy machine: a timeout would turn the benchmark into one of an outage. */
+  static Paddock connect(StoreFactory store) {
+    return Paddock.newBuilder().store(store).connectTimeout(Duration.ofMinutes(1)).build();
   }
 
   /** Keeps values in the process too, as long as it does by default. */

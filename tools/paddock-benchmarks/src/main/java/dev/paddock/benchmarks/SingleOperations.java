@@ -55,10 +55,10 @@ final class SingleOperations {
       hitBytes.add(hit.bytes(), plain.bytes());
     }
     return List.of(
-        Line.of(Figure.JOIN, "a caller that joins a flight", "us", joinMicros, null),
-        Line.of(Figure.JOIN, "allocation per caller that joins", "B", joinBytes, null),
-        Line.of(Figure.JOIN, "a hit by one thread", "us", hitMicros, null),
-        Line.of(Figure.JOIN, "allocation per hit", "B", hitBytes, null));
+        Rows.JOIN_TIME.of(joinMicros),
+        Rows.JOIN_ALLOCATION.of(joinBytes),
+        Rows.HIT_TIME.of(hitMicros),
+        Rows.HIT_ALLOCATION.of(hitBytes));
   }
 
   private static Cost run(Bench bench, Class<?> benchmark, String way) {
@@ -100,6 +100,6 @@ final class SingleOperations {
         return secondary.getScore();
       }
     }
-    throw new BenchmarkException("JMH did not tell the allocation", null);
+    throw new BenchmarkException("JMH did not report the allocation", null);
   }
 }

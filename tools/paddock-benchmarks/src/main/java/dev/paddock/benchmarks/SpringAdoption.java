@@ -19,24 +19,17 @@ final class SpringAdoption {
     List<Line> lines = new ArrayList<>();
     try (WorkerProcess worker = bench.startWorker()) {
       // Spring's call path takes longer to compile than a plain GET.
-      for (int i = 0; i < 3; i++) {
-        for (Way way : SIDES) {
-          Throughput.slice(worker, way, 4, false, 2 * bench.scale().warmMillis());
-        }
-      }
-      for (int threads : new int[] {1, 16}) {
-        lines.add(
-            Line.of(
-                Figure.SPRING,
-                "hit, " + threads + (threads == 1 ? " thread" : " threads"),
-                "/s",
-                Throughput.compare(bench, worker, Way.ADOPTED, Way.ANNOTATED, threads, false),
-                Target.ratioAtLeast(0.95)));
-      }
+      Throughput.warm(worker, Way.ADOPTED, Way.ANNOTATED, 2 * bench.scale().warmMillis());
+      lines.add(
+          Rows.SPRING_1.of(
+              Throughput.compare(bench, worker, Way.ADOPTED, Way.ANNOTATED, 1, false)));
+      lines.add(
+          Rows.SPRING_16.of(
+              Throughput.compare(bench, worker, Way.ADOPTED, Way.ANNOTATED, 16, false)));
     }
     Pairs commands = new Pairs();
     commands.add(commandsPerHit(bench, true), commandsPerHit(bench, false));
-    lines.add(Line.of(Figure.SPRING, "commands per hit", "", commands, Target.atMost(1)));
+    lines.add(Rows.SPRING_COMMANDS.of(commands));
     lines.add(herd(bench));
     return lines;
   }
@@ -80,11 +73,6 @@ final class SpringAdoption {
     }
     Pairs loads = new Pairs();
     loads.add(ours, theirs);
-    return Line.of(
-        Figure.SPRING,
-        "most loads, " + scale.processes() + " JVMs x " + scale.callers(),
-        "",
-        loads,
-        Target.atMost(1));
+    return Rows.springLoads(scale).of(loads);
   }
 }

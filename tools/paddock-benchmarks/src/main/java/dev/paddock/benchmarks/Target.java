@@ -48,7 +48,15 @@ record Target(Of of, Sense sense, double limit) {
 
   @Override
   public String toString() {
-    String number = BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString();
-    return (of == Of.RATIO ? "ratio " : "") + (sense == Sense.AT_MOST ? "<= " : ">= ") + number;
+    return (of == Of.RATIO ? "ratio " : "") + (sense == Sense.AT_MOST ? "<= " : ">= ") + number();
+  }
+
+  /** The short form for pages, such as ≤1.2× for a ratio. */
+  String symbol() {
+    return (sense == Sense.AT_MOST ? "≤" : "≥") + number() + (of == Of.RATIO ? "×" : "");
+  }
+
+  private String number() {
+    return BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString();
   }
 }

@@ -5,41 +5,30 @@
 package dev.paddock.benchmarks;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Reads of stored values per second. */
 final class Throughput {
-  private static final int[] THREADS = {1, 16, 64};
+  private static final int WARM_ROUNDS = 3;
+  private static final int WARM_THREADS = 4;
   private static final int HOT_THREADS = 64;
 
   private Throughput() {}
 
   static List<Line> hit(Bench bench) throws IOException, InterruptedException {
-    List<Line> lines = new ArrayList<>();
     try (WorkerProcess worker = bench.startWorker()) {
-      for (int threads : THREADS) {
-        lines.add(
-            Line.of(
-                Figure.HIT,
-                threads + (threads == 1 ? " thread" : " threads"),
-                "/s",
-                compare(bench, worker, Way.PADDOCK, Way.PLAIN, threads, false),
-                Target.ratioAtLeast(0.97)));
-      }
+      warm(worker, Way.PADDOCK, Way.PLAIN, bench.scale().warmMillis());
+      return List.of(
+          Rows.HIT_1.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, 1, false)),
+          Rows.HIT_16.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, 16, false)),
+          Rows.HIT_64.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, 64, false)));
     }
-    return lines;
   }
 
   static List<Line> hotKey(Bench bench) throws IOException, InterruptedException {
     try (WorkerProcess worker = bench.startWorker()) {
       return List.of(
-          Line.of(
-              Figure.HOT_KEY,
-              HOT_THREADS + " threads",
-              "/s",
-              compare(bench, worker, Way.PADDOCK, Way.PLAIN, HOT_THREADS, true),
-              Target.ratioAtLeast(2)));
+          Rows.HOT_KEY.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, HOT_THREADS, true)));
     }
   }
 
@@ -47,24 +36,18 @@ final class Throughput {
   static List<Line> jedis(Bench bench) throws IOException, InterruptedException {
     try (WorkerProcess worker = bench.startWorker()) {
       return List.of(
-          Line.of(
-              Figure.JEDIS,
-              "1 thread",
-              "/s",
-              compare(bench, worker, Way.JEDIS, Way.SOCKET, 1, false),
-              Target.ratioAtLeast(0.85)),
-          Line.of(
-              Figure.JEDIS,
-              "16 threads",
-              "/s",
-              compare(bench, worker, Way.JEDIS, Way.SOCKET, 16, false),
-              Target.ratioAtLeast(0.9)),
-          Line.of(
-              Figure.JEDIS,
-              "1 thread, Lettuce as the bound",
-              "/s",
-              compare(bench, worker, Way.JEDIS, Way.PLAIN, 1, false),
-              null));
+          Rows.JEDIS_1.of(compare(bench, worker, Way.JEDIS, Way.SOCKET, 1, false)),
+          Rows.JEDIS_16.of(compare(bench, worker, Way.JEDIS, Way.SOCKET, 16, false)),
+          Rows.JEDIS_VS_LETTUCE.of(compare(bench, worker, Way.JEDIS, Way.PLAIN, 1, false)));
+    }
+  }
+
+  /** One thread alone makes too few calls for the JIT to finish before the first sample. */
+  static void warm(WorkerProcess worker, Way way, Way baseline, long millis)
+      throws InterruptedException {
+    for (int i = 0; i < WARM_ROUNDS; i++) {
+      slice(worker, way, WARM_THREADS, false, millis);
+      slice(worker, baseline, WARM_THREADS, false, millis);
     }
   }
 
@@ -75,7 +58,7 @@ final class Throughput {
     slice(worker, way, threads, oneKey, scale.warmMillis());
     slice(worker, bound, threads, oneKey, scale.warmMillis());
     Pairs pairs = new Pairs();
-    for (int i = 0; i < scale.hitPairs(); i++) {
+    for (int i = 0; i < scale.samples() * scale.hitPairs(); i++) {
       double ours = slice(worker, way, threads, oneKey, scale.sliceMillis());
       pairs.add(ours, slice(worker, bound, threads, oneKey, scale.sliceMillis()));
     }

@@ -8,6 +8,8 @@ package dev.paddock.benchmarks;
 enum Way {
   /** By Paddock. */
   PADDOCK,
+  /** Calls the loader directly, to warm up the harness. */
+  UNCACHED,
   /** By GET over one Lettuce connection; it never loads. The bound of hits. */
   PLAIN,
   /** By a claim script and a publishing finish script, without any failure handling. */

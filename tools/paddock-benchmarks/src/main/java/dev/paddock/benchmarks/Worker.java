@@ -38,6 +38,7 @@ final class Worker implements AutoCloseable {
   static final int VALUE_BYTES = 200;
 
   private static final int OPEN_READS = 256;
+  private static final long REPORT_DELAY_MILLIS = 30;
   private static final long LATE_MILLIS = 50;
   private static final long SETTLE_MILLIS = 200;
   private static final int SETTLE_LOOKS = 40;
@@ -78,6 +79,7 @@ final class Worker implements AutoCloseable {
   static Reader open(Way way, String uri) {
     return switch (way) {
       case PADDOCK -> new PaddockReader(LettuceRedis.connect(uri));
+      case UNCACHED -> new UncachedReader();
       case PLAIN -> new PlainReader(uri);
       case BARE -> new BareReader(uri);
       case STEPS -> new StepsReader(uri);
@@ -109,7 +111,7 @@ final class Worker implements AutoCloseable {
             switch (each) {
               case PADDOCK -> new PaddockLocker(uri);
               case RECIPE -> new RecipeLocker(uri);
-              default -> throw new IllegalArgumentException("no leases the way " + each);
+              default -> throw new IllegalArgumentException("locks are not supported by " + each);
             });
   }
 
@@ -162,7 +164,7 @@ final class Worker implements AutoCloseable {
 
   private Report slice(Order.Slice order) throws Exception {
     if (!(reader(order.way()) instanceof StoringReader reader)) {
-      throw new IllegalArgumentException("hits can't be measured the way " + order.way());
+      throw new IllegalArgumentException("hits are not supported by " + order.way());
     }
     Reader.Source none =
         () -> {
@@ -181,13 +183,13 @@ final class Worker implements AutoCloseable {
           () -> {
             go.await();
             long count = 0;
-            while (!over.get()) {
+            do {
               byte[] value = reader.read(key, none);
               if (value == null || value.length != VALUE_BYTES) {
                 throw new IllegalStateException("not the value that was stored");
               }
               count++;
-            }
+            } while (!over.get());
             reads[mine] = count;
             endNanos[mine] = System.nanoTime();
             return null;
@@ -285,6 +287,8 @@ final class Worker implements AutoCloseable {
           });
     }
     together(tasks);
+    // Reporting takes CPU from other JVMs whose callers may still be waiting.
+    TimeUnit.MILLISECONDS.sleep(REPORT_DELAY_MILLIS);
     long cpu = CpuClock.nanos() - cpuBefore;
     return new Report.Herded(List.copyOf(loadEnds), Arrays.stream(answers).boxed().toList(), cpu);
   }
@@ -293,7 +297,7 @@ final class Worker implements AutoCloseable {
 
   private Report late(Order.Late order) throws Exception {
     if (!(reader(order.way()) instanceof InvalidatingReader reader)) {
-      throw new IllegalArgumentException("nothing can be deleted the way " + order.way());
+      throw new IllegalArgumentException("invalidation is not supported by " + order.way());
     }
     int outdated = 0;
     for (int i = 0; i < order.count(); i++) {
@@ -367,7 +371,8 @@ final class Worker implements AutoCloseable {
       tasks.add(
           () -> {
             WallClock.sleepUntil(order.startAtMicros());
-            for (long asked = WallClock.micros(); asked < endMicros; asked = WallClock.micros()) {
+            do {
+              long asked = WallClock.micros();
               Locker.Held held = locker.acquire(order.name());
               long began = WallClock.micros();
               park(order.holdMicros());
@@ -377,7 +382,7 @@ final class Worker implements AutoCloseable {
               if (order.awayMicros() > 0) {
                 park(ThreadLocalRandom.current().nextLong(order.awayMicros()));
               }
-            }
+            } while (WallClock.micros() < endMicros);
             return null;
           });
     }
@@ -397,15 +402,16 @@ final class Worker implements AutoCloseable {
   // ---------------------------------------------------------------- memory
 
   private Report rest(Order.Rest order) throws InterruptedException {
-    try (Paddock paddock = Paddock.newBuilder().store(LettuceRedis.connect(uri)).build()) {
+    try (Paddock paddock = PaddockReader.connect(LettuceRedis.connect(uri))) {
       Cache<String, byte[]> cache =
           paddock
               .<String, byte[]>cache("memory", Codecs.bytes())
               // So that Redis does not have to hold them all.
               .timeToLive(Duration.ofSeconds(1))
               .maxLoadTime(Duration.ofMinutes(5))
+              .maxWait(Duration.ofMinutes(5))
               .build();
-      readOnce(cache, "warm", 20_000);
+      readOnce(cache, "warm", Math.min(order.keys(), 20_000));
       long before = usedAtRest();
       readOnce(cache, "key", order.keys());
       long after = usedAtRest();
@@ -436,7 +442,7 @@ final class Worker implements AutoCloseable {
       TimeUnit.MILLISECONDS.sleep(5);
     }
     if (loads.get() != flights) {
-      throw new IllegalStateException(loads.get() + " flights of " + flights);
+      throw new IllegalStateException(loads.get() + " loads started, expected " + flights);
     }
     long used = usedAtRest();
     gate.complete(value());

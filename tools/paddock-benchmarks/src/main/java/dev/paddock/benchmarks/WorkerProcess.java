@@ -67,7 +67,7 @@ final class WorkerProcess implements AutoCloseable {
       orders.newLine();
       orders.flush();
     } catch (IOException e) {
-      throw new BenchmarkException("a worker takes no orders: " + e.getMessage(), e);
+      throw new BenchmarkException("could not write to a worker: " + e.getMessage(), e);
     }
   }
 
@@ -75,7 +75,7 @@ final class WorkerProcess implements AutoCloseable {
   <T extends Report> T await(Class<T> type, Duration limit) throws InterruptedException {
     Report report = reports.poll(limit.toMillis(), TimeUnit.MILLISECONDS);
     if (report == null) {
-      throw new BenchmarkException("a worker said nothing for " + limit, null);
+      throw new BenchmarkException("a worker did not respond within " + limit, null);
     }
     if (report instanceof Report.Failed failed) {
       throw new BenchmarkException("a worker failed: " + failed.reason(), null);
@@ -106,5 +106,6 @@ final class WorkerProcess implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     destroy();
+    process.onExit().join();
   }
 }

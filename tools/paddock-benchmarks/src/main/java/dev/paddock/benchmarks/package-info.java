@@ -20,7 +20,9 @@
  *   <li>Other libraries, which {@code Libraries} compares with: {@code CaffeineReader}, {@code
  *       SpringReader}, {@code RedissonReader}, {@code RedissonNearReader} and {@code
  *       JetCacheReader}.
- *   <li>Between the two: {@code Order} and {@code Report}, one line of JSON each.
+ *   <li>Publishing: {@code Rows} defines labels and targets; {@code Publication} updates the docs
+ *       with {@code MarkdownTables} and {@code Chart}.
+ *   <li>Between coordinator and worker: {@code Order} and {@code Report}, one line of JSON each.
  * </ul>
  */
 @NullMarked

@@ -12,6 +12,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -40,6 +41,24 @@ final class BenchmarkCommandTest {
   }
 
   @Test
+  void invalidOptions_areRefusedBeforeAnythingRuns() {
+    Map.of(
+            "--samples=0",
+            "between 1 and 100",
+            "--samples=101",
+            "between 1 and 100",
+            "--publish=run.json --quick",
+            "cannot be combined")
+        .forEach(
+            (args, message) -> {
+              StringWriter err = new StringWriter();
+              assertThat(line.setErr(new PrintWriter(err)).execute(args.split(" ", -1)))
+                  .isEqualTo(2);
+              assertThat(err.toString()).contains(message);
+            });
+  }
+
+  @Test
   void help_namesAllFiguresAndOptions() {
     String help = line.getUsageMessage();
     assertThat(help).contains(Figure.titles());
@@ -56,9 +75,9 @@ final class BenchmarkCommandTest {
   @Test
   void exitCode_ofAMissedTarget_isZeroUnlessItIsChecked() {
     double[] two = {2};
-    List<Line> missed = List.of(Line.of(Figure.HERD, "", "", two, Target.atMost(1)));
-    List<Line> reached = List.of(Line.of(Figure.HERD, "", "", two, Target.atMost(2)));
-    List<Line> reported = List.of(Line.of(Figure.HERD, "", "", two, null));
+    List<Line> missed = List.of(new Row(Figure.HERD, "id", "", "", Target.atMost(1)).of(two));
+    List<Line> reached = List.of(new Row(Figure.HERD, "id", "", "", Target.atMost(2)).of(two));
+    List<Line> reported = List.of(new Row(Figure.HERD, "id", "", "", null).of(two));
     assertThat(BenchmarkCommand.exitCode(missed, List.of(), false)).isZero();
     assertThat(BenchmarkCommand.exitCode(missed, List.of(), true)).isEqualTo(1);
     assertThat(BenchmarkCommand.exitCode(reached, List.of(), true)).isZero();

@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -22,35 +23,96 @@ import tools.jackson.databind.json.JsonMapper;
 @Tag("any-jdk")
 @Tag("full")
 final class BenchmarkIT {
-  private static final Scale TINY =
-      new Scale(
-          true, 1, 30, 10, 3, 1, 5, 1, 50, 2, 3, 50, 1, 1, 1, 1, 150, 10, 1, 3_000, 200, 20, 1, 10);
-
-  /** The same with a herd of four processes, whose load is longer than all need to ask. */
-  private static final Scale FOUR_PROCESSES =
-      new Scale(
-          true, 1, 30, 10, 3, 1, 5, 1, 50, 4, 3, 1_000, 1, 1, 1, 1, 150, 10, 1, 3_000, 200, 20, 1,
-          10);
+  private static final long LOAD_MILLIS = 200;
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream progress = new ByteArrayOutputStream();
 
-  private JsonNode measure(Set<Figure> figures) {
-    return measure(TINY, figures);
+  private static Scale tiny(int processes, long loadMillis, int jmhRounds) {
+    List<String> fastStart = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+    return new Scale(
+        true,
+        1,
+        10,
+        10,
+        3,
+        1,
+        5,
+        1,
+        50,
+        processes,
+        3,
+        loadMillis,
+        1,
+        1,
+        1,
+        1,
+        50,
+        10,
+        1,
+        200,
+        200,
+        500,
+        jmhRounds,
+        10,
+        5,
+        1,
+        1,
+        fastStart);
   }
 
+  private int run(Scale scale, Set<Figure> figures, boolean json) {
+    out.reset();
+    return BenchmarkCommand.run(
+        scale,
+        figures,
+        "test",
+        json,
+        false,
+        new PrintStream(out, true, UTF_8),
+        new PrintStream(progress, true, UTF_8));
+  }
+
+  private JsonNode measure(Set<Figure> figures) {
+    return measure(tiny(2, LOAD_MILLIS, 1), figures);
+  }
+
+  /** Also checks that the run has exactly the rows that publishing requires. */
   private JsonNode measure(Scale scale, Set<Figure> figures) {
-    int code =
-        BenchmarkCommand.run(
-            scale,
-            figures,
-            "test",
-            true,
-            false,
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(progress, true, UTF_8));
-    assertThat(code).as("%s", progress).isZero();
+    assertThat(run(scale, figures, true)).as("%s", progress).isZero();
+    assertThat(Json.read(out.toString(UTF_8), JsonReport.class).lines())
+        .extracting(line -> line.figure() + ": " + line.what())
+        .containsExactlyInAnyOrderElementsOf(
+            Rows.all(scale).stream()
+                .filter(row -> figures.contains(row.figure()))
+                .map(row -> row.figure().title() + ": " + row.id())
+                .toList());
     return JsonMapper.shared().readTree(out.toString(UTF_8));
+  }
+
+  /**
+   * Exact counts require every caller to arrive during the load. If a slow machine made one late,
+   * this repeats the run with a longer load. Paddock must load once in every attempt.
+   */
+  private JsonNode measureHerd(int processes, Set<Figure> figures, Predicate<JsonNode> allArrived) {
+    for (long load = LOAD_MILLIS; ; load *= 4) {
+      JsonNode report = measure(tiny(processes, load, 1), figures);
+      assertThat(report.get("lines").values())
+          .filteredOn(line -> line.get("what").asString().startsWith("most loads"))
+          .extracting(line -> line.get("paddock").asDouble())
+          .containsOnly(1.0);
+      if (allArrived.test(report) || load > 3_000) {
+        return report;
+      }
+    }
+  }
+
+  private static double paddock(JsonNode report, String figure, String what) {
+    return line(report, figure, what).path("paddock").asDouble();
+  }
+
+  private static double baseline(JsonNode report, String figure, String what) {
+    return line(report, figure, what).path("bound").asDouble();
   }
 
   private static JsonNode line(JsonNode report, String figure, String what) {
@@ -86,7 +148,8 @@ final class BenchmarkIT {
 
   @Test
   void spring_adopted_sendsOneCommandPerHitAndLoadsOnce() {
-    JsonNode report = measure(FOUR_PROCESSES, EnumSet.of(Figure.SPRING));
+    JsonNode report =
+        measureHerd(2, EnumSet.of(Figure.SPRING), run -> baseline(run, "spring", "most loads") > 1);
 
     assertThat(line(report, "spring", "hit, 16").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "spring", "commands").get("paddock").asDouble()).isEqualTo(1);
@@ -100,7 +163,11 @@ final class BenchmarkIT {
 
   @Test
   void herd_ofTwoProcesses_loadsOnceAndCountsTheCommandsOfBothWays() {
-    JsonNode report = measure(EnumSet.of(Figure.COMMANDS, Figure.HERD, Figure.CPU));
+    JsonNode report =
+        measureHerd(
+            2,
+            EnumSet.of(Figure.COMMANDS, Figure.HERD, Figure.HERD_SCALE, Figure.CPU),
+            run -> baseline(run, "herd", "commands") >= 5 && paddock(run, "herd", "commands") >= 6);
 
     assertThat(line(report, "commands", "hit").get("paddock").asDouble()).isEqualTo(1);
     assertThat(line(report, "commands", "cold fill").get("paddock").asDouble()).isEqualTo(3);
@@ -112,6 +179,8 @@ final class BenchmarkIT {
     assertThat(commands.get("bound").asDouble()).isEqualTo(5);
     // GET and GET_OR_ACQUIRE of each, FILL, and at least one more look of the one that waits.
     assertThat(commands.get("paddock").asDouble()).isBetween(6.0, 20.0);
+    assertThat(baseline(report, "herd-scale", "commands, 4 JVMs")).isGreaterThanOrEqualTo(6);
+    assertThat(paddock(report, "herd-scale", "commands, 4 JVMs")).isGreaterThanOrEqualTo(6);
     // A caller is answered after the load has ended.
     assertThat(line(report, "herd", "load to answer, p50").get("paddock").asDouble()).isPositive();
     assertThat(line(report, "herd", "load to answer, p50").get("bound").asDouble()).isPositive();
@@ -129,13 +198,22 @@ final class BenchmarkIT {
                 Figure.HOT_KEY,
                 Figure.COLD_FILL,
                 Figure.FILLS,
-                Figure.MEMORY));
+                Figure.BULK,
+                Figure.MEMORY,
+                Figure.JOIN));
 
-    for (String figure : List.of("hit", "jedis", "hot-key", "cold-fill", "fills")) {
+    for (String figure : List.of("hit", "jedis", "hot-key", "cold-fill", "fills", "join")) {
       assertThat(line(report, figure, "").get("paddock").asDouble()).as(figure).isPositive();
       assertThat(line(report, figure, "").get("ratio").asDouble()).as(figure).isPositive();
     }
-    assertThat(line(report, "memory", "one of 20").get("paddock").asDouble()).isPositive();
+    assertThat(line(report, "memory", "one of 500").get("paddock").asDouble()).isPositive();
+    // An entry adds a 99-byte header, which the allocator rounds.
+    double plain = baseline(report, "memory", "Redis");
+    assertThat(plain).isBetween(100.0, 200.0);
+    assertThat(paddock(report, "memory", "Redis") - plain).isBetween(90.0, 140.0);
+    // One and three delayed round trips.
+    assertThat(paddock(report, "bulk", "warm")).isGreaterThanOrEqualTo(200);
+    assertThat(paddock(report, "bulk", "cold")).isGreaterThanOrEqualTo(600);
   }
 
   @Test
@@ -149,9 +227,9 @@ final class BenchmarkIT {
       assertThat(line.get("paddock").asDouble()).as(what).isPositive();
       assertThat(line.get("bound").asDouble()).as(what).isPositive();
     }
-    // To acquire and to release is the least that a hold takes.
-    assertThat(line(report, "lease", "2 JVMs x 4, commands").get("paddock").asDouble())
-        .isGreaterThanOrEqualTo(2);
+    // A local handover releases and acquires in one command; the first acquisition is extra.
+    assertThat(paddock(report, "lease", "2 JVMs x 4, commands")).isGreaterThan(1);
+    assertThat(baseline(report, "lease", "2 JVMs x 4, commands")).isGreaterThanOrEqualTo(2);
     // That there were as many rounds as were to be measured is part of the measurement.
     for (String what :
         List.of(
@@ -165,19 +243,23 @@ final class BenchmarkIT {
   }
 
   @Test
-  void libraries_ofFourProcesses_loadAsOftenAsTheyPromise() {
-    JsonNode report = measure(FOUR_PROCESSES, EnumSet.of(Figure.LIBRARIES));
+  void libraries_ofTwoProcesses_loadAsOftenAsTheyPromise() {
+    JsonNode report =
+        measureHerd(
+            2,
+            EnumSet.of(Figure.LIBRARIES),
+            run -> loads(run, "Spring") >= 6 && loads(run, "JetCache") >= 2);
 
     // One in the fleet.
     assertThat(line(report, "libraries", "most loads").get("paddock").asDouble()).isEqualTo(1);
     // One in each process.
-    assertThat(loads(report, "Caffeine")).isEqualTo(4);
-    assertThat(loads(report, "JetCache")).isEqualTo(4);
+    assertThat(loads(report, "Caffeine")).isEqualTo(2);
+    assertThat(loads(report, "JetCache")).isEqualTo(2);
     // One in the fleet: by a lock of the whole cache, and by a lock of the key.
     assertThat(loads(report, "Spring locking")).isEqualTo(1);
     assertThat(loads(report, "Redisson")).isEqualTo(1);
     // One for each caller.
-    assertThat(loads(report, "Spring")).isEqualTo(12);
+    assertThat(loads(report, "Spring")).isEqualTo(6);
 
     for (String what : List.of("commands", "cold fill", "fills", "hit, 1 thread", "hit, 16")) {
       for (String library : List.of("Spring", "Spring locking", "Redisson", "JetCache")) {
@@ -217,10 +299,10 @@ final class BenchmarkIT {
   void processes_afterARun_haveEnded() throws IOException, InterruptedException {
     WorkerProcess worker;
     long redis;
-    try (Bench bench = new Bench(TINY, new PrintStream(progress, true, UTF_8))) {
+    try (Bench bench = new Bench(tiny(2, LOAD_MILLIS, 1), new PrintStream(progress, true, UTF_8))) {
       worker = bench.startWorker();
       redis = bench.server().pid();
-      assertThat(ProcessHandle.of(worker.pid())).hasValueSatisfying(ProcessHandle::isAlive);
+      assertThat(ProcessHandle.of(worker.pid()).filter(ProcessHandle::isAlive)).isPresent();
     }
     assertThat(ProcessHandle.of(worker.pid()).filter(ProcessHandle::isAlive)).isEmpty();
     assertThat(ProcessHandle.of(redis).filter(ProcessHandle::isAlive)).isEmpty();
@@ -228,20 +310,8 @@ final class BenchmarkIT {
 
   @Test
   void figure_thatFails_isReportedAndMakesTheRunFail() {
-    Scale broken =
-        new Scale(
-            true, 1, 30, 10, 3, 1, 5, 1, 50, 2, 3, 50, 1, 1, 1, 1, 150, 10, 1, 3_000, 200, 20, 0,
-            10);
-    int code =
-        BenchmarkCommand.run(
-            broken,
-            EnumSet.of(Figure.JOIN),
-            "test",
-            false,
-            false,
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(progress, true, UTF_8));
-    assertThat(code).isEqualTo(1);
+    Scale noSamples = tiny(2, LOAD_MILLIS, 0);
+    assertThat(run(noSamples, EnumSet.of(Figure.JOIN), false)).isEqualTo(1);
     assertThat(out.toString(UTF_8)).contains("NOT MEASURED: join");
   }
 }

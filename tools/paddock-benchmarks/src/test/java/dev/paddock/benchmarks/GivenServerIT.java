@@ -110,7 +110,7 @@ final class GivenServerIT {
         progress.reset();
         assertThat(measure(uri, false, plot)).isEqualTo(1);
         assertThat(progress.toString(UTF_8))
-            .contains("is there already")
+            .contains("already exists")
             .doesNotContain("round trip");
         assertThat(measure(uri, false, plot.resolve("x"))).isEqualTo(1);
         assertThat(measure(uri, false, null)).isZero();

@@ -43,6 +43,6 @@ final class HoldsTest {
   @Test
   void handOver_whereNobodyWaited_isRefused() {
     Holds alone = new Holds(List.of(new Hold(0, 0, 100, 0)));
-    assertThatThrownBy(() -> alone.handOverMicros(0.5)).hasMessageContaining("nobody");
+    assertThatThrownBy(() -> alone.handOverMicros(0.5)).hasMessageContaining("no thread waited");
   }
 }

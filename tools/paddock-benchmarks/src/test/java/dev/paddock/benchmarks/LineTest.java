@@ -15,7 +15,7 @@ final class LineTest {
   private static Line ratio(double ours, double bound, Target target) {
     Pairs pairs = new Pairs();
     pairs.add(ours, bound);
-    return Line.of(Figure.HIT, "1 thread", "/s", pairs, target);
+    return new Row(Figure.HIT, "id", "1 thread", "/s", target).of(pairs);
   }
 
   @Test
@@ -29,16 +29,17 @@ final class LineTest {
   @Test
   void target_ofAValue_looksAtPaddocksValue() {
     double[] values = {24, 24, 30};
-    Line line = Line.of(Figure.HERD, "commands", "", values, Target.atMost(24));
+    Line line = new Row(Figure.HERD, "id", "commands", "", Target.atMost(24)).of(values);
     assertThat(line.reached()).isTrue();
     assertThat(line.min()).isEqualTo(24);
     assertThat(line.max()).isEqualTo(30);
-    assertThat(Line.of(Figure.HERD, "", "", values, Target.atMost(23)).reached()).isFalse();
+    assertThat(new Row(Figure.HERD, "id", "", "", Target.atMost(23)).of(values).reached())
+        .isFalse();
   }
 
   @Test
   void target_ofARatioWithoutABound_isRefused() {
-    Line line = Line.of(Figure.HERD, "", "", new double[] {1}, Target.ratioAtMost(1));
+    Line line = new Row(Figure.HERD, "id", "", "", Target.ratioAtMost(1)).of(new double[] {1});
     assertThatThrownBy(line::reached).isInstanceOf(IllegalStateException.class);
   }
 

@@ -17,22 +17,22 @@ final class TableTest {
     pairs.add(9_000, 10_000);
     List<Line> lines =
         List.of(
-            Line.of(Figure.HIT, "1 thread", "/s", pairs, Target.ratioAtLeast(0.97)),
-            Line.of(Figure.HERD, "loads", "", new double[] {2}, Target.atMost(1)),
-            Line.of(Figure.HERD, "recipe", "ms", new double[] {1.5, 20, 30.25}, null));
-    String rule = "-".repeat(112);
+            new Row(Figure.HIT, "id", "1 thread", "/s", Target.ratioAtLeast(0.97)).of(pairs),
+            new Row(Figure.HERD, "id", "loads", "", Target.atMost(1)).of(new double[] {2}),
+            new Row(Figure.HERD, "id", "recipe", "ms", null).of(new double[] {1.5, 20, 30.25}));
+    String rule = "-".repeat(120);
     assertThat(Table.draw(lines).lines())
         .containsExactly(
-            "figure                                          Paddock        bound  ratio        "
-                + " min-max  target        reached",
+            "benchmark                                               Paddock       baseline"
+                + "  ratio         min-max  target        met",
             rule,
-            "hit: 1 thread                                 10,673 /s    10,000 /s   1.07      "
-                + " 0.90-1.23  ratio >= 0.97 yes",
+            "hit: 1 thread                                         10,673 /s      10,000 /s"
+                + "   1.07       0.90-1.23  ratio >= 0.97 yes",
             rule,
-            "herd: loads                                           2            -      -        "
-                + "       -  <= 1          NO",
-            "herd: recipe                                      20 ms            -      -      "
-                + " 1.50-30.3  -             -");
+            "herd: loads                                                   2              -"
+                + "      -               -  <= 1          NO",
+            "herd: recipe                                              20 ms              -"
+                + "      -       1.50-30.3  -             -");
   }
 
   @Test

@@ -1,0 +1,136 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** An SVG bar chart of every ratio that has a target, on a logarithmic axis around the baseline. */
+final class Chart {
+  private static final int WIDTH = 860;
+  private static final int ROW_HEIGHT = 22;
+  private static final int AXIS_LEFT = 310;
+  private static final int AXIS_WIDTH = 340;
+  private static final String STYLE =
+      """
+      <style>
+      svg { font: 13px sans-serif; fill: #1f2328 }
+      .page { fill: #fff } .grid { fill: #d1d9e0 } .met { fill: #2f7ed8 } .missed { fill: #c2510a }
+      @media (prefers-color-scheme: dark) {
+        svg { fill: #f0f6fc } .page { fill: #0d1117 } .grid { fill: #3d444d } .missed { fill: #f0883e }
+      }
+      </style>
+      """;
+
+  private record Bar(Line line, double ratio, Target target) {}
+
+  private final StringBuilder body = new StringBuilder();
+
+  // The ends of the axis, as powers of two.
+  private int low = -1;
+  private int high = 1;
+  private int y;
+
+  private Chart(List<Bar> bars) {
+    for (Bar bar : bars) {
+      low = Math.min(low, (int) Math.floor(log2(Math.min(bar.ratio, bar.target.limit()))));
+      high = Math.max(high, (int) Math.ceil(log2(Math.max(bar.ratio, bar.target.limit()))));
+    }
+  }
+
+  static String draw(List<Line> lines) {
+    List<Bar> bars = new ArrayList<>();
+    for (Line line : lines) {
+      Target target = line.target();
+      Double ratio = line.ratio();
+      if (target != null && target.of() == Target.Of.RATIO && ratio != null) {
+        if (!(ratio > 0 && Double.isFinite(ratio))) {
+          throw new BenchmarkException(Table.name(line) + " has the invalid ratio " + ratio, null);
+        }
+        bars.add(new Bar(line, ratio, target));
+      }
+    }
+    Chart chart = new Chart(bars);
+    chart.y = 26;
+    chart.text(
+        16,
+        "",
+        "Paddock relative to its baseline (1×), on a log scale. A vertical mark is the target.");
+    chart.panel("Throughput: higher is better", bars, Target.Sense.AT_LEAST);
+    chart.panel("Time: lower is better", bars, Target.Sense.AT_MOST);
+    return String.format(
+            Locale.ROOT,
+            "<svg xmlns='http://www.w3.org/2000/svg' role='img' viewBox='0 0 %d %d' width='%1$d'>",
+            WIDTH,
+            chart.y + ROW_HEIGHT)
+        + "\n<title>Paddock relative to its baselines</title>\n"
+        + STYLE
+        + "<rect class='page' width='100%' height='100%'/>\n"
+        + chart.body
+        + "</svg>\n";
+  }
+
+  private void panel(String title, List<Bar> all, Target.Sense sense) {
+    List<Bar> bars = all.stream().filter(bar -> bar.target.sense() == sense).toList();
+    int ratioColumn = AXIS_LEFT + AXIS_WIDTH + 30;
+    int targetColumn = ratioColumn + 62;
+    y += 38;
+    text(16, " font-weight='bold'", title);
+    text(ratioColumn, " font-weight='bold'", "Ratio");
+    text(targetColumn, " font-weight='bold'", "Target");
+    for (int power = low; power <= high; power++) {
+      int x = x(Math.scalb(1.0, power));
+      text(x, " text-anchor='middle'", (power < 0 ? "1/" : "") + (1L << Math.abs(power)) + "×");
+      rect("grid", x, y + 6, 1, bars.size() * ROW_HEIGHT);
+    }
+    for (Bar bar : bars) {
+      y += ROW_HEIGHT;
+      boolean missed = bar.line.missed();
+      int end = x(bar.ratio);
+      text(16, "", Table.name(bar.line));
+      rect("grid", 16, y + 6, WIDTH - 32, 1);
+      rect(
+          missed ? "missed" : "met",
+          Math.min(end, x(1)),
+          y - 10,
+          Math.max(1, Math.abs(end - x(1))),
+          11);
+      rect("target", x(bar.target.limit()) - 1, y - 13, 2, 17);
+      text(ratioColumn, "", Table.ratio(bar.line) + "×");
+      text(
+          targetColumn,
+          missed ? " class='missed'" : "",
+          bar.target.symbol() + (missed ? " missed" : ""));
+    }
+  }
+
+  private int x(double ratio) {
+    return AXIS_LEFT + (int) Math.round((log2(ratio) - low) / (high - low) * AXIS_WIDTH);
+  }
+
+  /** StrictMath gives the same file on every machine. */
+  private static double log2(double value) {
+    return StrictMath.log(value) / StrictMath.log(2);
+  }
+
+  private void text(int x, String attributes, String text) {
+    String escaped = text.replace("&", "&amp;").replace("<", "&lt;");
+    body.append("<text x='" + x + "' y='" + y + "'" + attributes + ">" + escaped + "</text>\n");
+  }
+
+  private void rect(String style, int x, int top, int width, int height) {
+    body.append(
+            String.format(
+                Locale.ROOT,
+                "<rect class='%s' x='%d' y='%d' width='%d' height='%d'/>",
+                style,
+                x,
+                top,
+                width,
+                height))
+        .append('\n');
+  }
+}

@@ -1,0 +1,50 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.util.List;
+
+/** What is measured of Paddock and of other libraries. Each library gives one row. */
+enum LibraryMetric {
+  LOADS("most loads", "max loads per herd", ""),
+  COMMANDS("commands", "commands per herd", ""),
+  P50("p50", "herd wait p50", "ms"),
+  P99("p99", "herd wait p99", "ms"),
+  COLD_FILL("cold fill", "cold fill", "us"),
+  FILLS("fills", "fills, 16 threads", "/s"),
+  HIT_1("hit, 1 thread", "hit, 1 thread", "/s"),
+  HIT_16("hit, 16 threads", "hit, 16 threads", "/s"),
+  NEAR_1("near hit, 1 thread", "near hit, 1 thread", "/s"),
+  NEAR_16("near hit, 16 threads", "near hit, 16 threads", "/s"),
+  LATE_FILLS("late fills", "lost invalidations", "");
+
+  /** A near hit may take 1.25 times as long as Caffeine's. The rows measure throughput. */
+  private static final Target NEAR_TARGET = Target.ratioAtLeast(1 / 1.25);
+
+  private final String id;
+  private final String label;
+  private final String unit;
+
+  LibraryMetric(String id, String label, String unit) {
+    this.id = id;
+    this.label = label;
+    this.unit = unit;
+  }
+
+  List<Way> libraries() {
+    return switch (this) {
+      case LOADS, P50, P99, LATE_FILLS -> Libraries.LOADING;
+      case COMMANDS, COLD_FILL, FILLS, HIT_1, HIT_16 -> Libraries.REMOTE;
+      case NEAR_1, NEAR_16 -> Libraries.NEAR;
+    };
+  }
+
+  Row row(Way library) {
+    String suffix = ": " + Libraries.name(library);
+    boolean hasTarget = library == Way.CAFFEINE && (this == NEAR_1 || this == NEAR_16);
+    return new Row(
+        Figure.LIBRARIES, id + suffix, label + suffix, unit, hasTarget ? NEAR_TARGET : null);
+  }
+}

@@ -1,0 +1,71 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A period in which all threads of a fleet compete for one lock.
+ *
+ * @param holds all acquisitions, including those still waiting when the period ended
+ * @param perSecond the rate of acquisitions within the period
+ * @param cpuNanos the CPU time of all JVMs
+ */
+record LockSample(Holds holds, double perSecond, long cpuNanos) {
+  static final int THREADS = 4;
+  private static final long START_DELAY_MICROS = 60_000;
+  private static final long MAX_MILLIS = 60_000;
+
+  /** How long a thread holds the lock, and its longest random and its fixed pause afterwards. */
+  record Workload(long holdMicros, long randomPauseMicros, long pauseMicros) {}
+
+  /** Takes a sample. If a stalled machine leaves it without contention, takes a longer one. */
+  static LockSample take(List<WorkerProcess> fleet, Way way, Workload work, long millis)
+      throws InterruptedException {
+    LockSample sample = takeOnce(fleet, way, work, millis);
+    if (sample.perSecond > 0 && sample.holds.hasHandOver()) {
+      return sample;
+    }
+    if (millis > MAX_MILLIS) {
+      throw new BenchmarkException("no thread waited for the lock", null);
+    }
+    return take(fleet, way, work, 2 * millis);
+  }
+
+  static LockSample takeOnce(List<WorkerProcess> fleet, Way way, Workload work, long millis)
+      throws InterruptedException {
+    long start = WallClock.micros() + START_DELAY_MICROS;
+    for (WorkerProcess worker : fleet) {
+      worker.send(
+          new Order.Contend(
+              way,
+              "contended",
+              THREADS,
+              start,
+              millis,
+              work.holdMicros,
+              work.randomPauseMicros,
+              work.pauseMicros));
+    }
+    List<Hold> all = new ArrayList<>();
+    long cpuNanos = 0;
+    for (WorkerProcess worker : fleet) {
+      Report.Contended report = worker.await(Report.Contended.class, Bench.LIMIT);
+      all.addAll(report.holds());
+      cpuNanos += report.cpuNanos();
+    }
+    Holds holds = new Holds(all);
+    return new LockSample(holds, holds.perSecond(start, start + millis * 1000), cpuNanos);
+  }
+
+  double longestWaitMillis() {
+    return holds.longestWaitMicros() / 1e3;
+  }
+
+  double cpuMicrosPerHold() {
+    return cpuNanos / 1e3 / holds.count();
+  }
+}

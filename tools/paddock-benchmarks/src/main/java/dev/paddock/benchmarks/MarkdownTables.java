@@ -1,0 +1,153 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Formats a run for the documentation. Each result appears on one page. */
+final class MarkdownTables {
+  private MarkdownTables() {}
+
+  static String performance(JsonReport run) {
+    List<Line> locks = select(run, Figure.LEASE, Figure.CONTENTION);
+    List<Line> cache = new ArrayList<>(run.lines());
+    cache.removeAll(locks);
+    cache.removeAll(select(run, Figure.OUTAGE, Figure.LIBRARIES, Figure.BULK));
+    return summary(run)
+        + "\n![Ratios of Paddock to its baselines, with targets](../"
+        + Publication.CHART
+        + ")\n"
+        + "\n### Caching\n\n"
+        + list(cache)
+        + "\n### Locks\n\n"
+        + list(locks)
+        + "\n### Outages\n\n"
+        + matrix(
+            select(run, Figure.OUTAGE),
+            "Target",
+            MarkdownTables::target,
+            line -> Table.paddock(line) + miss(line));
+  }
+
+  static String comparison(JsonReport run) {
+    return matrix(
+        select(run, Figure.LIBRARIES), "Paddock", Table::paddock, MarkdownTables::library);
+  }
+
+  static String bulk(JsonReport run) {
+    StringBuilder table = header(List.of("Keys", "Time"));
+    for (Line line : select(run, Figure.BULK)) {
+      table.append(row(List.of(line.label(), Table.paddock(line))));
+    }
+    return table.toString();
+  }
+
+  private static String summary(JsonReport run) {
+    return String.format(
+            Locale.ROOT,
+            "`%s` ran at %s on %d cores (%s) with Java %s and Redis %s. It **missed %d of %d targets**.",
+            run.command(),
+            run.began(),
+            run.processors(),
+            run.machine(),
+            run.java(),
+            run.redis(),
+            run.lines().stream().filter(Line::missed).count(),
+            run.lines().stream().filter(line -> line.target() != null).count())
+        + "\n";
+  }
+
+  private static List<Line> select(JsonReport run, Figure... benchmarks) {
+    List<String> names = Stream.of(benchmarks).map(Figure::title).toList();
+    return run.lines().stream().filter(line -> names.contains(line.figure())).toList();
+  }
+
+  private static String list(List<Line> lines) {
+    StringBuilder table =
+        header(List.of("Benchmark", "Paddock", "Baseline", "Ratio (range)", "Target"));
+    for (Line line : lines) {
+      table.append(
+          row(
+              List.of(
+                  Table.name(line),
+                  Table.paddock(line),
+                  Table.baseline(line),
+                  ratio(line),
+                  target(line) + miss(line))));
+    }
+    return table.toString();
+  }
+
+  /** Lays out results labeled "row: column", after one column that is common to each row. */
+  private static String matrix(
+      List<Line> lines,
+      String commonTitle,
+      Function<Line, String> common,
+      Function<Line, String> cell) {
+    Set<String> columns = new LinkedHashSet<>(List.of("Metric", commonTitle));
+    Map<String, Map<String, String>> rows = new LinkedHashMap<>();
+    for (Line line : lines) {
+      String[] label = line.label().split(": ", 2);
+      columns.add(label[1]);
+      rows.computeIfAbsent(
+              label[0],
+              metric -> new HashMap<>(Map.of("Metric", metric, commonTitle, common.apply(line))))
+          .put(label[1], cell.apply(line));
+    }
+    StringBuilder table = header(List.copyOf(columns));
+    for (Map<String, String> cells : rows.values()) {
+      table.append(row(columns.stream().map(column -> cells.getOrDefault(column, "")).toList()));
+    }
+    return table.toString();
+  }
+
+  private static String library(Line line) {
+    boolean isCount = line.unit().isEmpty();
+    return Table.baseline(line)
+        + (isCount ? "" : "<br>" + ratio(line))
+        + (line.target() == null ? "" : "<br>target " + target(line) + miss(line));
+  }
+
+  private static String ratio(Line line) {
+    if (line.ratio() == null) {
+      return "";
+    }
+    return Table.ratio(line)
+        + "×"
+        + (Objects.equals(line.min(), line.max()) ? "" : " (" + Table.range(line) + ")");
+  }
+
+  private static String target(Line line) {
+    Target target = line.target();
+    return target == null ? "" : target.symbol();
+  }
+
+  private static String miss(Line line) {
+    return line.missed() ? " **missed**" : "";
+  }
+
+  private static StringBuilder header(List<String> titles) {
+    return new StringBuilder(row(titles) + "|---".repeat(titles.size()) + "|\n");
+  }
+
+  private static String row(List<String> cells) {
+    return cells.stream()
+        .map(
+            cell ->
+                cell.equals("-") ? "" : cell.replace(" /s", "/s").replaceAll("(?<=\\d) us", " µs"))
+        .collect(Collectors.joining(" | ", "| ", " |\n"));
+  }
+}

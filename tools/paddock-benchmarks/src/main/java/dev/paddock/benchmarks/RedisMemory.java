@@ -1,0 +1,50 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import dev.paddock.Cache;
+import dev.paddock.Codecs;
+import dev.paddock.Paddock;
+import dev.paddock.redis.lettuce.LettuceRedis;
+import dev.paddock.testkit.RedisServerProcess;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.SetArgs;
+import io.lettuce.core.api.sync.RedisCommands;
+import java.time.Duration;
+
+/** Redis memory per loaded entry, against a plain string with the same key, value and TTL. */
+final class RedisMemory {
+  private static final String VALUE = "v".repeat(100);
+  private static final Duration TTL = Duration.ofHours(1);
+
+  private RedisMemory() {}
+
+  static Line measure(int entries) {
+    // A separate server, so that every key Paddock leaves behind can be counted.
+    try (RedisServerProcess server = RedisServerProcess.start();
+        RedisClient client = RedisClient.create(server.uri())) {
+      RedisCommands<String, String> redis = client.connect().sync();
+      for (int i = 0; i < entries; i++) {
+        redis.set("posts:" + i, VALUE, SetArgs.Builder.px(TTL));
+      }
+      double plain = usedBytes(redis);
+      redis.flushall();
+      try (Paddock paddock = PaddockReader.connect(LettuceRedis.connect(server.uri()))) {
+        Cache<Integer, String> cache =
+            paddock.<Integer, String>cache("posts", Codecs.string()).timeToLive(TTL).build();
+        for (int i = 0; i < entries; i++) {
+          cache.get(i, key -> VALUE);
+        }
+      }
+      Pairs bytes = new Pairs();
+      bytes.add(usedBytes(redis) / entries, plain / entries);
+      return Rows.REDIS_MEMORY.of(bytes);
+    }
+  }
+
+  private static double usedBytes(RedisCommands<String, String> redis) {
+    return redis.keys("*").stream().mapToDouble(redis::memoryUsage).sum();
+  }
+}

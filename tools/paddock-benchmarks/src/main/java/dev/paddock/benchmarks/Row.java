@@ -1,0 +1,53 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The definition of one result.
+ *
+ * @param figure the benchmark that measures it
+ * @param id the JSON field {@code what}; scripts select rows by it, so it never changes
+ * @param label the name in tables and charts
+ * @param unit empty for a count
+ * @param target null if the result is only reported
+ */
+record Row(Figure figure, String id, String label, String unit, @Nullable Target target) {
+  /** The result of paired samples of Paddock and a baseline. */
+  Line of(Pairs pairs) {
+    return line(pairs.ours(), pairs.bound(), pairs.ratio(), pairs.minRatio(), pairs.maxRatio());
+  }
+
+  /** The result of samples without a baseline. */
+  Line of(double... values) {
+    return values.length == 1
+        ? line(values[0], null, null, null, null)
+        : line(
+            Pairs.median(values),
+            null,
+            null,
+            Pairs.quantile(Double.MIN_VALUE, values),
+            Pairs.quantile(1, values));
+  }
+
+  /** Two counts without a ratio, because either may be zero. */
+  Line ofCounts(double paddock, double baseline) {
+    return line(paddock, baseline, null, null, null);
+  }
+
+  boolean matches(Line line) {
+    return figure.title().equals(line.figure()) && id.equals(line.what());
+  }
+
+  private Line line(
+      double paddock,
+      @Nullable Double baseline,
+      @Nullable Double ratio,
+      @Nullable Double min,
+      @Nullable Double max) {
+    return new Line(figure.title(), id, label, unit, paddock, baseline, ratio, min, max, target);
+  }
+}

@@ -1,0 +1,149 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class PublicationTest {
+  private static final String PAGE =
+      "Before\n" + Publication.BEGIN + "\nobsolete\n" + Publication.END + "\nAfter\n";
+
+  @TempDir private Path docs;
+  private final ByteArrayOutputStream messages = new ByteArrayOutputStream();
+  private final List<Line> lines = new ArrayList<>();
+  private final List<Unmeasured> failed = new ArrayList<>();
+
+  /** Every result starts exactly at its target. */
+  @BeforeEach
+  void createPagesAndRun() throws IOException {
+    Files.createDirectory(docs.resolve("images"));
+    for (String page : List.of(Publication.PERFORMANCE, Publication.COMPARISON, Publication.BULK)) {
+      Files.createDirectories(docs.resolve(page).getParent());
+      Files.writeString(docs.resolve(page), PAGE);
+    }
+    for (Row row : Rows.all(Scale.quickRun(1))) {
+      lines.add(row.of(pairs(1, row.target() == null ? 1 : row.target().limit())));
+    }
+  }
+
+  @Test
+  void tables_showResultsAndMisses_andKeepTheProse() throws IOException {
+    set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
+    set(Rows.SPRING_16, pairs(10_000, 9_481));
+    set(LibraryMetric.NEAR_1.row(Way.CAFFEINE), pairs(1000, 700));
+    set(Outages.rows(Scale.quickRun(1)).get(6), pairs(1, 7));
+    set(Rows.BULK_COLD, pairs(1, 640));
+    lines.replaceAll(line -> Rows.FILLS_RECIPE.matches(line) ? Rows.FILLS_RECIPE.of(8000) : line);
+
+    assertThat(publish()).as("%s", messages).isZero();
+
+    assertThat(read(Publication.PERFORMANCE))
+        .startsWith("Before\n")
+        .endsWith("\nAfter\n")
+        .doesNotContain("obsolete", "Caffeine", "640 ms")
+        .contains(
+            "`the command`",
+            "2 cores (the machine)",
+            "missed 4 of",
+            "| herd: wait p50 | 3 ms | 2 ms | 1.50× (1.25-4.00) | ≤1.2× **missed** |",
+            "| spring: hit, 16 threads | 9,481/s | 10,000/s | 0.9481× | ≥0.95× **missed** |",
+            "| lease: uncontended | 1.25 µs | 1 µs | 1.25× | ≤1.25× |",
+            "| fills: polling lock |  | 8,000/s |  |  |",
+            "| Metric | Target | frozen | killed | read-only | out of memory |",
+            "| failed calls | ≤0 | 0 | 7 **missed** | 0 | 0 |");
+    assertThat(read(Publication.COMPARISON))
+        .contains(
+            "| Metric | Paddock | Caffeine | Spring | Spring locking | Redisson | JetCache |",
+            "| near hit, 1 thread | 700/s | 1,000/s<br>0.70×<br>target ≥0.8× **missed** |  |  | 1/s");
+    assertThat(read(Publication.BULK)).contains("| cold | 640 ms |");
+    assertThat(read(Publication.CHART)).contains("≤1.2× missed", "≥0.8× missed");
+  }
+
+  @Test
+  void storedJson_reproducesEveryFile() throws IOException {
+    set(Rows.HIT_1, pairs(3, 1, 2));
+    assertThat(publish()).isZero();
+
+    assertThat(Publication.render(docs.resolve(Publication.JSON), docs))
+        .hasSize(5)
+        .allSatisfy((file, text) -> assertThat(file).content(UTF_8).isEqualTo(text));
+  }
+
+  @Test
+  void incompleteRun_isRefusedWithEveryReason() throws IOException {
+    lines.removeIf(line -> Rows.FILLS.matches(line) || Rows.HIT_1.matches(line));
+    lines.add(new Row(Figure.HIT, "1 thread", "", "/s", null).of(1));
+    lines.add(Rows.HERD_LOADS.of(1));
+    failed.add(new Unmeasured("join", "no JVM"));
+
+    assertRefused(
+        publish(),
+        "fills: throughput is missing",
+        "hit: 1 thread has an outdated target",
+        "herd: max loads occurs more than once",
+        "join failed: no JVM");
+  }
+
+  @Test
+  void pageWithoutMarkers_isRefused() throws IOException {
+    Files.writeString(docs.resolve(Publication.BULK), Publication.BEGIN);
+    assertRefused(publish(), "bulk.md needs one");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "null", "{}", "[]", "{\"lines\": [", "hit: 1 thread"})
+  void otherInput_isRefused(String text) throws IOException {
+    assertRefused(publish(text), "is not the output of");
+  }
+
+  private void assertRefused(int exitCode, String... reasons) throws IOException {
+    assertThat(exitCode).isEqualTo(1);
+    assertThat(messages.toString(UTF_8)).contains(reasons);
+    assertThat(read(Publication.PERFORMANCE)).isEqualTo(PAGE);
+    assertThat(docs.resolve(Publication.JSON)).doesNotExist();
+  }
+
+  static Pairs pairs(double baseline, double... paddock) {
+    Pairs pairs = new Pairs();
+    for (double value : paddock) {
+      pairs.add(value, baseline);
+    }
+    return pairs;
+  }
+
+  private void set(Row row, Pairs pairs) {
+    lines.replaceAll(line -> row.matches(line) ? row.of(pairs) : line);
+  }
+
+  private int publish() throws IOException {
+    return publish(
+        Json.write(
+            new JsonReport(
+                "the command", "noon", 2, "the machine", "17", "7", true, lines, failed)));
+  }
+
+  private int publish(String json) throws IOException {
+    Path file = Files.writeString(docs.resolve("run.json"), json);
+    return Publication.publish(file, docs, new PrintStream(messages, true, UTF_8));
+  }
+
+  private String read(String file) throws IOException {
+    return Files.readString(docs.resolve(file));
+  }
+}

@@ -1,0 +1,32 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class RowsTest {
+  private final List<Row> rows = Rows.all(Scale.quickRun(1));
+
+  /** Scripts select results by the JSON fields {@code figure} and {@code what}. */
+  @Test
+  void releasedRows_keepTheirIdentifiersAndUnits() throws IOException {
+    assertThat(rows)
+        .extracting(row -> row.figure().title() + "|" + row.id() + "|" + row.unit())
+        .containsAll(Files.readAllLines(Path.of("src/test/resources/released-rows.txt")));
+  }
+
+  @Test
+  void everyBenchmark_hasRowsWithDistinctNames() {
+    assertThat(rows).extracting(Row::figure).contains(Figure.values());
+    assertThat(rows).extracting(row -> row.figure() + row.id()).doesNotHaveDuplicates();
+    assertThat(rows).extracting(row -> row.figure() + row.label()).doesNotHaveDuplicates();
+  }
+}
