@@ -12,6 +12,7 @@ import dev.paddock.internal.cache.Engine;
 import dev.paddock.internal.store.LateStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
+import dev.paddock.spi.Invalidator;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.spi.StoreProvider;
@@ -126,6 +127,16 @@ public final class Paddock implements AutoCloseable {
    */
   public List<CacheProblem> problems() {
     return engine.problems();
+  }
+
+  /**
+   * Gives an integration, such as the outbox in {@code paddock-jdbc}, a way to store invalidations
+   * and send them later.
+   *
+   * @return a new invalidator; keep it, because it caches what it learns about the servers
+   */
+  public Invalidator invalidator() {
+    return engine.invalidator();
   }
 
   /**

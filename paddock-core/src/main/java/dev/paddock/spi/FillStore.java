@@ -182,6 +182,17 @@ public interface FillStore {
   }
 
   /**
+   * Reads the generation of the server that has a key, which changes when it may have lost writes.
+   *
+   * @param key which value
+   * @param allShards whether to combine the generations of all shards instead
+   * @return by default {@link Generation#UNKNOWN}
+   */
+  default CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
+    return CompletableFuture.completedFuture(Generation.UNKNOWN);
+  }
+
+  /**
    * Returns how long the shard of a key has made no progress on this process's commands. A command
    * does not time out while it is queued behind others that are making progress.
    *

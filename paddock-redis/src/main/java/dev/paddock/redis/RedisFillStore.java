@@ -18,6 +18,7 @@ import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
+import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
@@ -436,6 +437,11 @@ public final class RedisFillStore implements FillStore {
     return transport.subscribe(
         form.leaseKey(form.valueKey(key)),
         message -> onHint.accept(form.decodeNotification(message)));
+  }
+
+  @Override
+  public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
+    return new ServerGenerations(transport, scripts, form).read(key, allShards);
   }
 
   @Override

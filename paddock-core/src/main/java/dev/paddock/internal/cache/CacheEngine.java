@@ -323,7 +323,7 @@ final class CacheEngine<K, V> implements Cache<K, V> {
     return loader;
   }
 
-  private StoreKey storeKey(K key) {
+  StoreKey storeKey(K key) {
     byte[] bytes = config.keyFormat().format(requireNonNull(key, "key"));
     if (bytes.length > config.keyFormat().maxBytes()) {
       throw new IllegalArgumentException(

@@ -21,6 +21,7 @@ import dev.paddock.internal.store.Gateway;
 import dev.paddock.internal.store.LateStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
+import dev.paddock.spi.Invalidator;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
@@ -113,6 +114,11 @@ public final class Engine {
     }
     gateway.probe(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
     return cache;
+  }
+
+  /** Returns a new invalidator for the caches of this engine. */
+  public Invalidator invalidator() {
+    return new EngineInvalidator(context, caches);
   }
 
   /** Returns the current problems of all caches. */

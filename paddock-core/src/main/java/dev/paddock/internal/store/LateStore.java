@@ -14,6 +14,7 @@ import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
+import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
@@ -152,6 +153,11 @@ public final class LateStore implements FillStore {
 
     @Override
     public void close() {}
+  }
+
+  @Override
+  public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
+    return ask(store -> store.generation(key, allShards));
   }
 
   @Override

@@ -1,0 +1,186 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.cache;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Cache;
+import dev.paddock.StoreException;
+import dev.paddock.internal.Deadlines;
+import dev.paddock.internal.Limits;
+import dev.paddock.internal.entry.Barriers;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.FillStore;
+import dev.paddock.spi.Generation;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import dev.paddock.spi.StoreKey;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Sends an invalidation through its cache if this process has built it, else to the store. */
+final class EngineInvalidator implements Invalidator {
+  private final EngineContext engine;
+  private final FillStore store;
+  private final Map<String, CacheEngine<?, ?>> caches;
+  private final Deadlines deadlines;
+  private final RecentGenerations recent;
+
+  EngineInvalidator(EngineContext engine, Map<String, CacheEngine<?, ?>> caches) {
+    this.engine = engine;
+    this.store = engine.gateway().store();
+    this.caches = caches;
+    this.deadlines =
+        new Deadlines(
+            engine.env(), TimeUnit.MILLISECONDS.toNanos(engine.gateway().timeoutMillis()));
+    this.recent = new RecentGenerations(engine.env());
+  }
+
+  @Override
+  public <K> Invalidation ofKey(Cache<K, ?> cache, K key) {
+    StoreKey target = own(cache).storeKey(key);
+    long holdOff = Limits.millisRoundedUp(cache.configuration().holdOff());
+    return new Invalidation(Invalidation.Kind.KEY, cache.name(), target, holdOff, 0);
+  }
+
+  @Override
+  public Invalidation ofTag(Cache<?, ?> cache, String tag) {
+    return ofMarker(Invalidation.Kind.TAG, cache, Limits.tag(tag));
+  }
+
+  @Override
+  public Invalidation ofAll(Cache<?, ?> cache) {
+    return ofMarker(Invalidation.Kind.ALL, cache, null);
+  }
+
+  private Invalidation ofMarker(Invalidation.Kind kind, Cache<?, ?> cache, @Nullable String tag) {
+    Barriers barriers = own(cache).parts.barriers();
+    if (barriers == null) {
+      throw new IllegalStateException(
+          "cache " + cache.name() + " was built without tags: set tagLag to use " + method(tag));
+    }
+    BarrierRequest request = barriers.request(label(tag));
+    StoreKey target = StoreKey.of(request.space(), tag == null ? new byte[0] : tag.getBytes(UTF_8));
+    return new Invalidation(kind, cache.name(), target, request.aheadMillis(), request.ttlMillis());
+  }
+
+  // The same configuration object means the same cache, also behind a decorator.
+  @SuppressWarnings({"unchecked", "ReferenceEquality"})
+  private <K> CacheEngine<K, ?> own(Cache<K, ?> cache) {
+    CacheEngine<?, ?> built = caches.get(requireNonNull(cache, "cache").name());
+    if (built == null || built.configuration() != cache.configuration()) {
+      throw new IllegalArgumentException("cache " + cache.name() + " belongs to another Paddock");
+    }
+    return (CacheEngine<K, ?>) built;
+  }
+
+  @Override
+  public CompletionStage<?> send(Invalidation invalidation) {
+    byte[] space = invalidation.target().space();
+    CacheEngine<?, ?> cache = caches.get(invalidation.cache());
+    if (cache != null && !Arrays.equals(cache.parts.space().prefix(), space)) {
+      cache = null;
+    }
+    StoreKey key = writtenKey(invalidation);
+    if (invalidation.kind() == Invalidation.Kind.KEY) {
+      return cache != null
+          ? cache.changes.invalidateConfirmed(key)
+          : call(key, () -> store.invalidate(key, invalidation.marginMillis()));
+    }
+    String tag = tag(invalidation);
+    Barriers barriers = cache == null ? null : cache.parts.barriers();
+    if (cache != null && barriers != null) {
+      return cache.changes.raiseConfirmed(barriers, label(tag), tag);
+    }
+    BarrierRequest request =
+        new BarrierRequest(
+            key, space, label(tag), invalidation.marginMillis(), invalidation.markerTtlMillis());
+    return call(key, () -> store.raiseBarrier(request));
+  }
+
+  @Override
+  public CompletionStage<Generation> generation(Invalidation invalidation, boolean allShards) {
+    StoreKey key = writtenKey(invalidation);
+    Supplier<CompletableFuture<Generation>> read =
+        () -> call(key, () -> store.generation(key, allShards));
+    return allShards ? read.get() : recent.refresh(store.shardOf(key), read);
+  }
+
+  @Override
+  public CompletionStage<Generation> recentGeneration(Invalidation invalidation) {
+    StoreKey key = writtenKey(invalidation);
+    return recent.get(store.shardOf(key), () -> call(key, () -> store.generation(key, false)));
+  }
+
+  @Override
+  public Environment environment() {
+    return engine.env();
+  }
+
+  private static StoreKey writtenKey(Invalidation invalidation) {
+    return invalidation.kind() == Invalidation.Kind.KEY
+        ? invalidation.target()
+        : BarrierRequest.keyOf(invalidation.target().space(), tag(invalidation));
+  }
+
+  private static @Nullable String tag(Invalidation invalidation) {
+    return invalidation.kind() == Invalidation.Kind.TAG
+        ? new String(invalidation.subject(), UTF_8)
+        : null;
+  }
+
+  private static String label(@Nullable String tag) {
+    return tag == null ? Barriers.ALL : Barriers.labelOf(tag);
+  }
+
+  private static String method(@Nullable String tag) {
+    return tag == null ? "clear" : "invalidateTag";
+  }
+
+  /**
+   * Bypasses the gateway, where nothing would ever resolve a problem of a cache that is not built.
+   */
+  private <T> CompletableFuture<T> call(StoreKey key, Supplier<CompletionStage<T>> command) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Deadlines.Deadline deadline =
+        new Deadlines.Deadline() {
+          @Override
+          protected long silentNanos() {
+            return store.silentNanos(key);
+          }
+
+          @Override
+          protected void expired() {
+            result.completeExceptionally(
+                new StoreException("the store did not reply within commandTimeout", null, true));
+          }
+        };
+    CompletionStage<T> reply;
+    try {
+      deadlines.start(key, deadline);
+      reply = command.get();
+    } catch (RuntimeException e) {
+      reply = CompletableFuture.failedFuture(e);
+    }
+    reply.whenComplete(
+        (value, error) -> {
+          deadline.finish();
+          if (error == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(error);
+          }
+        });
+    return result;
+  }
+}

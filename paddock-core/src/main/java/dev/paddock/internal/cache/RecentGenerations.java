@@ -1,0 +1,88 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.cache;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.Generation;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Remembers each shard's generation for a second, so that most invalidations stay one command. */
+final class RecentGenerations {
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MAX_SHARDS = 1024;
+
+  private final Environment env;
+  private final Map<Object, Shard> shards = new ConcurrentHashMap<>();
+
+  RecentGenerations(Environment env) {
+    this.env = env;
+  }
+
+  private record Reading(CompletableFuture<Generation> reply, long sentNanos) {}
+
+  private static final class Shard {
+    volatile @Nullable Reading latest;
+    volatile boolean perKey;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Set<Long> seen = new HashSet<>();
+    private long current;
+
+    /** A generation that comes back reveals a proxy with several servers behind one address. */
+    Generation observe(Generation generation) {
+      lock.lock();
+      try {
+        if (seen.size() >= MAX_SHARDS) {
+          seen.clear();
+        }
+        boolean cameBack = !seen.add(generation.id()) && generation.id() != current;
+        current = generation.id();
+        if (cameBack || !generation.coversShard()) {
+          perKey = true;
+        }
+        return generation;
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  CompletableFuture<Generation> get(Object id, Supplier<CompletableFuture<Generation>> read) {
+    Shard shard = shard(id);
+    Reading latest = shard.latest;
+    if (latest == null
+        || shard.perKey
+        || latest.reply.isCompletedExceptionally()
+        || env.nanoTime() - latest.sentNanos > MAX_AGE_NANOS) {
+      return refresh(id, read);
+    }
+    // The shared read may fail because of its own key, for example one that the ACL denies.
+    return latest
+        .reply
+        .handle((generation, error) -> error == null && !shard.perKey)
+        .thenCompose(usable -> usable ? latest.reply : read.get());
+  }
+
+  CompletableFuture<Generation> refresh(Object id, Supplier<CompletableFuture<Generation>> read) {
+    Shard shard = shard(id);
+    CompletableFuture<Generation> reply = read.get().thenApply(shard::observe);
+    shard.latest = new Reading(reply, env.nanoTime());
+    return reply;
+  }
+
+  private Shard shard(Object id) {
+    if (shards.size() > MAX_SHARDS) {
+      shards.clear();
+    }
+    return shards.computeIfAbsent(id, unused -> new Shard());
+  }
+}

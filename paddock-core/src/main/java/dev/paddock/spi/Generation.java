@@ -1,0 +1,17 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spi;
+
+/**
+ * Identifies a period in which a server loses no acknowledged write. A restart or a failover starts
+ * a new generation.
+ *
+ * @param id equal in all processes for the same generation; 0 if the store cannot tell
+ * @param coversShard whether it holds for all keys with the same {@link FillStore#shardOf}
+ */
+public record Generation(long id, boolean coversShard) {
+  /** The reply of a store that cannot detect lost writes. */
+  public static final Generation UNKNOWN = new Generation(0, true);
+}
