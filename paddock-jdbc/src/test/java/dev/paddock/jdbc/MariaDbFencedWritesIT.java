@@ -15,6 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,20 @@ final class MariaDbFencedWritesIT extends FencedWritesContract {
   static void stopServer() throws IOException, InterruptedException {
     if (server != null) {
       server.stop();
+    }
+  }
+
+  /** Nested to share the server. */
+  @Nested
+  final class Outboxes extends OutboxContract {
+    @Override
+    Connection connect() throws SQLException {
+      return MariaDbFencedWritesIT.this.connect();
+    }
+
+    @Override
+    String setTimeZone() {
+      return "SET time_zone = '+09:00'";
     }
   }
 

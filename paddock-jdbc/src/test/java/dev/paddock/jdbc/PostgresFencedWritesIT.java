@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 
 /** On a real PostgreSQL. */
 final class PostgresFencedWritesIT extends FencedWritesContract {
@@ -23,6 +24,15 @@ final class PostgresFencedWritesIT extends FencedWritesContract {
   @AfterAll
   static void stopServer() throws IOException {
     server.close();
+  }
+
+  /** Nested to share the server. */
+  @Nested
+  final class Outboxes extends OutboxContract {
+    @Override
+    Connection connect() throws SQLException {
+      return PostgresFencedWritesIT.this.connect();
+    }
   }
 
   @Override

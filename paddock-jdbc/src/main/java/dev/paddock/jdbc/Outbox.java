@@ -1,0 +1,195 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Paddock;
+import dev.paddock.spi.Invalidator;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transactional outbox for cache invalidations, on PostgreSQL, MySQL, MariaDB or H2.
+ *
+ * <p>An invalidation is a row in the caller's transaction and is delivered right after the commit.
+ * Each outbox also runs a relay, which delivers the rows that any process left behind and repeats
+ * retained rows after Redis restarts or fails over.
+ *
+ * <p>Thread-safe. Close it before the Paddock and the connection pool.
+ */
+public final class Outbox implements AutoCloseable {
+  private static final String DEFAULT_TABLE = "paddock_outbox";
+
+  /** Leaves room for the index's suffix in PostgreSQL's 63 characters. */
+  private static final Pattern TABLE =
+      Pattern.compile("(?:[A-Za-z_][\\w$]*\\.){0,2}[A-Za-z_][\\w$]{0,58}");
+
+  private final OutboxTable table;
+  private final OutboxRelay relay;
+  private final Invalidator invalidator;
+
+  Outbox(OutboxTable table, OutboxRelay relay, Invalidator invalidator) {
+    this.table = table;
+    this.relay = relay;
+    this.invalidator = invalidator;
+  }
+
+  /**
+   * Starts building an outbox.
+   *
+   * @param name 1 to 100 characters. Processes with the same name deliver each other's rows and
+   *     must use the same Redis database; other applications can share the table under other names
+   * @param dataSource the relay's connections, to the primary database
+   * @param paddock the Paddock whose caches are invalidated
+   * @return a builder
+   */
+  public static Builder newBuilder(String name, DataSource dataSource, Paddock paddock) {
+    if (requireNonNull(name, "name").isEmpty()
+        || name.length() > 100
+        || !name.equals(name.strip())
+        || name.chars().anyMatch(Character::isISOControl)) {
+      throw new IllegalArgumentException(
+          "An outbox name must have 1 to 100 characters, without control characters or surrounding spaces");
+    }
+    return new Builder(
+        name, requireNonNull(dataSource, "dataSource"), requireNonNull(paddock, "paddock"));
+  }
+
+  /** Creates the table {@code paddock_outbox} unless it exists. */
+  public static void createTable(DataSource dataSource) throws SQLException {
+    createTable(dataSource, DEFAULT_TABLE);
+  }
+
+  /** Creates an outbox table unless it exists; see {@link Builder#table} for valid names. */
+  public static void createTable(DataSource dataSource, String table) throws SQLException {
+    new OutboxTable(requireNonNull(dataSource, "dataSource"), tableName(table), "").create();
+  }
+
+  private static String tableName(String table) {
+    if (!TABLE.matcher(requireNonNull(table, "table")).matches()) {
+      throw new IllegalArgumentException(
+          "An outbox table name must have up to 59 letters, digits, _ or $, optionally after a schema, but is \""
+              + table
+              + "\"");
+    }
+    return table;
+  }
+
+  /**
+   * Joins the transaction of a connection.
+   *
+   * @param connection to the outbox's database, with auto-commit off; the caller closes it
+   * @return records invalidations in that transaction
+   */
+  public OutboxTransaction on(Connection connection) {
+    return new OutboxTransaction(
+        requireNonNull(connection, "connection"), table, relay, invalidator);
+  }
+
+  /** Returns the backlog and counters without blocking. */
+  public OutboxState state() {
+    return relay.state();
+  }
+
+  /**
+   * Stops the relay. Transactions still work, so that requests can drain; other relays take over
+   * their rows. Idempotent.
+   */
+  @Override
+  public void close() {
+    relay.close();
+  }
+
+  /** Performs an invalidation that was recorded with {@link OutboxTransaction#custom}. */
+  @FunctionalInterface
+  public interface CustomHandler {
+    /**
+     * Returns once Redis has confirmed the change, or throws to have it retried. Must be
+     * idempotent, and may block for up to a minute.
+     */
+    void deliver(String cache, byte[] payload);
+  }
+
+  /** The options of an {@link Outbox}. Not thread-safe. */
+  public static final class Builder {
+    private final String name;
+    private final DataSource dataSource;
+    private final Paddock paddock;
+    private String table = DEFAULT_TABLE;
+    private Duration retention = Duration.ofMinutes(10);
+    private Duration pollInterval = Duration.ofMillis(500);
+    private @Nullable CustomHandler handler;
+
+    private Builder(String name, DataSource dataSource, Paddock paddock) {
+      this.name = name;
+      this.dataSource = dataSource;
+      this.paddock = paddock;
+    }
+
+    /**
+     * Sets the unquoted table name, optionally with a schema; {@code paddock_outbox} by default.
+     */
+    public Builder table(String table) {
+      this.table = tableName(table);
+      return this;
+    }
+
+    /**
+     * Sets how long a row is kept after its delivery: 1 ms to 30 days, 10 minutes by default. It
+     * must exceed the replication lag of Redis and the interval between its snapshots.
+     */
+    public Builder retention(Duration retention) {
+      this.retention = inRange("retention", retention, Duration.ofDays(30), "30 days");
+      return this;
+    }
+
+    /** Sets the pause between the relay's polls: 1 ms to 1 hour, 500 ms by default. */
+    public Builder pollInterval(Duration pollInterval) {
+      this.pollInterval = inRange("pollInterval", pollInterval, Duration.ofHours(1), "1 hour");
+      return this;
+    }
+
+    /** Sets the handler of custom invalidations. Every process with this outbox name needs it. */
+    public Builder customHandler(CustomHandler handler) {
+      this.handler = requireNonNull(handler, "handler");
+      return this;
+    }
+
+    private static Duration inRange(String option, Duration value, Duration max, String shown) {
+      if (requireNonNull(value, option).compareTo(Duration.ofMillis(1)) < 0
+          || value.compareTo(max) > 0) {
+        throw new IllegalArgumentException(
+            option + " must be between 1 ms and " + shown + ", but is " + value);
+      }
+      return value;
+    }
+
+    /**
+     * Checks the table and starts the relay. Redis need not be reachable.
+     *
+     * @return the outbox
+     * @throws IllegalStateException if the table is missing, or the database is unreachable or
+     *     unsupported
+     */
+    public Outbox build() {
+      try {
+        OutboxTable store = new OutboxTable(dataSource, table, name);
+        store.requireTable();
+        Invalidator invalidator = paddock.invalidator();
+        OutboxRelay relay =
+            new OutboxRelay(name, store, invalidator, handler, retention, pollInterval);
+        relay.start();
+        return new Outbox(store, relay, invalidator);
+      } catch (SQLException e) {
+        throw new IllegalStateException("Outbox " + name + " cannot reach its database", e);
+      }
+    }
+  }
+}

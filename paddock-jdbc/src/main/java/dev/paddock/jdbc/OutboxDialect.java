@@ -1,0 +1,77 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The SQL that differs between the supported databases. */
+enum OutboxDialect {
+  POSTGRESQL("CAST(EXTRACT(EPOCH FROM clock_timestamp()) * 1000 AS BIGINT)"),
+  // UNIX_TIMESTAMP(NOW(3)) would be ambiguous when daylight saving time ends.
+  MYSQL("TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000"),
+  H2("CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000 AS BIGINT)");
+
+  final String nowMillis;
+
+  OutboxDialect(String nowMillis) {
+    this.nowMillis = nowMillis;
+  }
+
+  static OutboxDialect of(Connection connection) throws SQLException {
+    if (MySqlDialect.isUsedBy(connection)) {
+      return MYSQL;
+    }
+    String product = connection.getMetaData().getDatabaseProductName();
+    return switch (product) {
+      case "PostgreSQL" -> POSTGRESQL;
+      case "H2" -> H2;
+      default ->
+          throw new IllegalStateException(
+              "The outbox supports PostgreSQL, MySQL, MariaDB and H2, not " + product);
+    };
+  }
+
+  /** MySQL scans a small table instead, which locks its gaps and waits for uncommitted rows. */
+  String byPrimaryKey(String table) {
+    return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;
+  }
+
+  String deleteFrom(String table) {
+    return (this == MYSQL ? "DELETE " + table + " FROM " : "DELETE FROM ") + byPrimaryKey(table);
+  }
+
+  /** Whether single statements at this level see only committed rows and never abort a writer. */
+  boolean suitsRelay(int isolation) {
+    return isolation == Connection.TRANSACTION_READ_COMMITTED
+        || (this == MYSQL && isolation == Connection.TRANSACTION_REPEATABLE_READ);
+  }
+
+  String resource() {
+    return "dev/paddock/jdbc/outbox-" + name().toLowerCase(Locale.ROOT) + ".sql";
+  }
+
+  String ddl(String table) {
+    String index = table.substring(table.lastIndexOf('.') + 1) + "_due";
+    try (InputStream in =
+        requireNonNull(Outbox.class.getResourceAsStream("/" + resource()), resource())) {
+      String text = new String(in.readAllBytes(), UTF_8);
+      return Pattern.compile("paddock_outbox(_due)?")
+          .matcher(text.substring(text.indexOf("CREATE")).strip())
+          .replaceAll(name -> Matcher.quoteReplacement(name.group(1) == null ? table : index));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,42 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import dev.paddock.spi.Environment;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/** Logs each kind of warning at most once a minute. */
+final class OutboxLog {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock.jdbc");
+  private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final String name;
+  private final Environment env;
+  private final Map<String, Long> loggedAt = new ConcurrentHashMap<>();
+
+  OutboxLog(String name, Environment env) {
+    this.name = name;
+    this.env = env;
+  }
+
+  /** The message must be a constant, because it identifies the kind of warning. */
+  void warn(String message, String detail) {
+    long now = env.nanoTime();
+    Long last = loggedAt.putIfAbsent(message, now);
+    if (last == null || (now - last >= QUIET_NANOS && loggedAt.replace(message, last, now))) {
+      LOGGER.log(System.Logger.Level.WARNING, "Outbox " + name + " " + message + ": " + detail);
+    }
+  }
+
+  static String describe(Throwable error) {
+    Throwable cause =
+        error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+    // A driver's message can contain the JDBC URL, and with it a password.
+    return String.valueOf(cause).replaceAll("jdbc:\\S+", "<url>");
+  }
+}

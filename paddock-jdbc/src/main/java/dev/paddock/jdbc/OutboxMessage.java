@@ -1,0 +1,79 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.StoreKey;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The payload of a row. Processes of different versions share it, so a change needs a new version
+ * byte.
+ *
+ * @param invalidation what to send; for a custom message, only a way to reach its servers
+ * @param custom the argument of the custom handler, or null
+ */
+@SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
+record OutboxMessage(Invalidation invalidation, byte @Nullable [] custom) {
+  private static final byte VERSION = 1;
+  private static final int HEADER = 2 + 2 * Long.BYTES + 3 * Integer.BYTES;
+
+  byte[] encode() {
+    byte[] space = invalidation.target().space();
+    byte[] subject = invalidation.subject();
+    byte[] extra = custom == null ? new byte[0] : custom;
+    char kind =
+        switch (invalidation.kind()) {
+          case KEY -> custom == null ? 'K' : 'C';
+          case TAG -> 'T';
+          case ALL -> 'A';
+        };
+    ByteBuffer out = ByteBuffer.allocate(HEADER + space.length + subject.length + extra.length);
+    out.put(VERSION).put((byte) kind);
+    out.putLong(invalidation.marginMillis()).putLong(invalidation.markerTtlMillis());
+    for (byte[] field : List.of(space, subject, extra)) {
+      out.putInt(field.length).put(field);
+    }
+    return out.array();
+  }
+
+  static OutboxMessage decode(OutboxRow row) {
+    ByteBuffer in = ByteBuffer.wrap(row.payload());
+    if (in.remaining() < HEADER || in.get() != VERSION) {
+      throw unreadable();
+    }
+    byte code = in.get();
+    Invalidation.Kind kind =
+        switch (code) {
+          case 'K', 'C' -> Invalidation.Kind.KEY;
+          case 'T' -> Invalidation.Kind.TAG;
+          case 'A' -> Invalidation.Kind.ALL;
+          default -> throw unreadable();
+        };
+    long margin = in.getLong();
+    long markerTtl = in.getLong();
+    StoreKey target = StoreKey.of(field(in), field(in));
+    return new OutboxMessage(
+        new Invalidation(kind, row.cache(), target, margin, markerTtl),
+        code == 'C' ? field(in) : null);
+  }
+
+  private static byte[] field(ByteBuffer in) {
+    int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
+    if (length < 0 || length > in.remaining()) {
+      throw unreadable();
+    }
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return bytes;
+  }
+
+  private static IllegalArgumentException unreadable() {
+    return new IllegalArgumentException(
+        "the payload is damaged or from a newer version of Paddock");
+  }
+}

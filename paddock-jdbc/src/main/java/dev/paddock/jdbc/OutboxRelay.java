@@ -1,0 +1,268 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.Invalidator;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Polls the table: marks delivered rows, delivers abandoned ones, repeats those that Redis may have
+ * lost and deletes those past their retention.
+ *
+ * <p>Rows are selected by state, never by a position, so their commit order does not matter. A poll
+ * is a chain of executor tasks and holds no connection while it waits for Redis.
+ */
+final class OutboxRelay {
+  private static final long CLAIM_MILLIS = 2_000;
+  private static final long FIRST_REPEAT_MILLIS = 5_000;
+  private static final long SECOND_REPEAT_MILLIS = 30_000;
+
+  /** A due time this much further ahead than any process would set means the clock stepped back. */
+  private static final long CLOCK_STEP_MILLIS = 10_000;
+
+  /** Counting scans the backlog, so a large one is counted less often. */
+  private static final long COUNT_PAUSE_NANOS_PER_ROW = 20_000;
+
+  final OutboxDelivery delivery;
+
+  private final OutboxStore store;
+  private final Environment env;
+  private final OutboxLog log;
+  private final long retentionMillis;
+  private final long pollNanos;
+  private final long writerMillis;
+  private final LongAdder repeated = new LongAdder();
+
+  private volatile long clockOffsetMillis;
+  private volatile OutboxStore.Backlog backlog = new OutboxStore.Backlog(0, 0, 0);
+  private volatile long countedNanos;
+  private volatile boolean databaseAvailable = true;
+  private volatile boolean closed;
+  private volatile Environment.Timer timer = () -> {};
+
+  OutboxRelay(
+      String name,
+      OutboxStore store,
+      Invalidator invalidator,
+      Outbox.@Nullable CustomHandler handler,
+      Duration retention,
+      Duration pollInterval) {
+    this.store = store;
+    this.env = invalidator.environment();
+    this.log = new OutboxLog(name, env);
+    this.delivery = new OutboxDelivery(invalidator, handler, log);
+    this.retentionMillis = retention.toMillis();
+    this.pollNanos = pollInterval.toNanos();
+    this.writerMillis = Math.max(1_000, 2 * pollInterval.toMillis());
+  }
+
+  void start() throws SQLException {
+    readClock();
+    count();
+    schedule(0);
+  }
+
+  /** Estimates the database's clock, which all processes share, without a round trip. */
+  long nowMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(env.nanoTime()) + clockOffsetMillis;
+  }
+
+  /** Creates a row to insert. Its id starts with the time only to keep the index compact. */
+  OutboxRow newRow(OutboxMessage message) {
+    long now = nowMillis();
+    byte[] id = ByteBuffer.allocate(16).putLong(now).putLong(env.randomLong()).array();
+    return new OutboxRow(
+        id, message.invalidation().cache(), message.encode(), OutboxRow.NEW, now + writerMillis);
+  }
+
+  OutboxState state() {
+    OutboxStore.Backlog known = backlog;
+    long age = known.rows() == 0 ? 0 : Math.max(0, nowMillis() - known.oldestCreatedAt());
+    return new OutboxState(
+        known.rows(),
+        Duration.ofMillis(age),
+        delivery.delivered.sum(),
+        repeated.sum(),
+        delivery.failures.sum(),
+        databaseAvailable);
+  }
+
+  void close() {
+    closed = true;
+    timer.cancel();
+    try {
+      markDelivered();
+    } catch (SQLException | RuntimeException e) {
+      log.warn("cannot mark its last rows, so they will be delivered again", OutboxLog.describe(e));
+    }
+  }
+
+  private void schedule(long delayNanos) {
+    try {
+      timer = env.schedule(this::run, delayNanos);
+    } catch (RejectedExecutionException paddockClosed) {
+      closed = true;
+    }
+  }
+
+  private void run() {
+    var unused =
+        then(completedFuture(true), start -> poll())
+            .whenComplete(
+                (more, error) -> {
+                  if (closed) {
+                    return;
+                  }
+                  databaseAvailable = error == null;
+                  schedule(error == null && more ? 0 : pollNanos);
+                  if (error != null && !closed) {
+                    log.warn("cannot poll its table and will retry", OutboxLog.describe(error));
+                  }
+                });
+  }
+
+  /**
+   * Handles one batch of each state, so that none starves. Returns whether more work is waiting.
+   */
+  private CompletableFuture<Boolean> poll() throws SQLException {
+    readClock();
+    markDelivered();
+    if (env.nanoTime() - countedNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
+      count();
+    }
+    CompletableFuture<Boolean> more = completedFuture(false);
+    for (OutboxRow head : store.heads()) {
+      more = then(more, before -> visit(head).thenApply(here -> before || here));
+    }
+    return more;
+  }
+
+  private CompletableFuture<Boolean> visit(OutboxRow head) throws SQLException {
+    long now = nowMillis();
+    if (head.state() < OutboxRow.FINISHED) {
+      long latest = backlog.latestDueAt();
+      long dueBy = latest > now + writerMillis + CLOCK_STEP_MILLIS ? latest : now;
+      return head.dueAt() <= dueBy ? deliver(head.state(), dueBy) : completedFuture(false);
+    }
+    if (head.state() == OutboxRow.FINISHED) {
+      return completedFuture(purge(head, now));
+    }
+    // All rows in this state went to the same server, so one of them can ask for all.
+    return then(
+        delivery.currentGeneration(head),
+        generation -> {
+          if (generation == null) {
+            return completedFuture(false);
+          }
+          if (OutboxRow.stateOf(generation) == head.state()) {
+            return completedFuture(purge(head, now));
+          }
+          log.warn(
+              "repeats its retained invalidations",
+              "Redis restarted or failed over, or processes with this outbox name use different servers");
+          return deliver(head.state(), Long.MAX_VALUE);
+        });
+  }
+
+  private CompletableFuture<Boolean> deliver(long state, long dueBy) throws SQLException {
+    // The latest deliveries are the ones that a failover is most likely to have lost.
+    List<OutboxRow> rows = store.due(state, dueBy, state > OutboxRow.FINISHED);
+    boolean full = rows.size() == OutboxStore.BATCH;
+    // The claim only saves work: delivering a row twice is harmless.
+    if (rows.isEmpty() || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_MILLIS) == 0) {
+      return completedFuture(full);
+    }
+    if (state > OutboxRow.CLAIMED) {
+      repeated.add(rows.size());
+    }
+    return then(
+        delivery.deliver(rows),
+        confirmed -> {
+          markDelivered();
+          return completedFuture(full && (confirmed > 0 || state != OutboxRow.CLAIMED));
+        });
+  }
+
+  private boolean purge(OutboxRow head, long now) throws SQLException {
+    List<OutboxRow> rows = head.dueAt() <= now ? store.due(head.state(), now, false) : List.of();
+    if (!rows.isEmpty()) {
+      store.delete(ids(rows), head.state());
+    }
+    return rows.size() == OutboxStore.BATCH;
+  }
+
+  private void markDelivered() throws SQLException {
+    Map<Long, List<byte[]>> byState = new TreeMap<>();
+    for (OutboxDelivery.Receipt receipt : delivery.takeReceipts()) {
+      byState.computeIfAbsent(receipt.state(), state -> new ArrayList<>()).add(receipt.id());
+    }
+    for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {
+      List<byte[]> ids = group.getValue();
+      for (int from = 0; from < ids.size(); from += OutboxStore.BATCH) {
+        List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH));
+        store.mark(batch, group.getKey(), nowMillis() + millisIn(group.getKey()));
+      }
+    }
+  }
+
+  private long millisIn(long state) {
+    if (state == OutboxRow.UNVERIFIED) {
+      return FIRST_REPEAT_MILLIS;
+    }
+    if (state == OutboxRow.UNVERIFIED + 1) {
+      return SECOND_REPEAT_MILLIS;
+    }
+    return state == OutboxRow.FINISHED ? 0 : retentionMillis;
+  }
+
+  private void readClock() throws SQLException {
+    clockOffsetMillis = store.nowMillis() - TimeUnit.NANOSECONDS.toMillis(env.nanoTime());
+  }
+
+  private void count() throws SQLException {
+    backlog = store.backlog();
+    countedNanos = env.nanoTime();
+  }
+
+  private static List<byte[]> ids(List<OutboxRow> rows) {
+    return rows.stream().map(OutboxRow::id).toList();
+  }
+
+  /** Continues on the executor, where JDBC may block. */
+  private <T extends @Nullable Object> CompletableFuture<Boolean> then(
+      CompletableFuture<T> stage, Step<T> step) {
+    try {
+      return stage.thenComposeAsync(
+          value -> {
+            try {
+              return closed ? completedFuture(false) : step.run(value);
+            } catch (SQLException e) {
+              return CompletableFuture.failedFuture(e);
+            }
+          },
+          env.executor());
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private interface Step<T extends @Nullable Object> {
+    CompletableFuture<Boolean> run(T value) throws SQLException;
+  }
+}

@@ -1,0 +1,177 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.Cache;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * The invalidations of one database transaction. Each call inserts its rows immediately, so they
+ * commit or roll back with the other changes. Reusable after the transaction ends; not thread-safe.
+ *
+ * <p>Rolling back to a savepoint removes the rows, but {@link #afterCommit} still sends their
+ * invalidations, which costs a cache miss.
+ */
+public final class OutboxTransaction {
+  /** Further rows are left to the relay. */
+  private static final int MAX_REMEMBERED = 100_000;
+
+  private static final long MAX_WAIT_SECONDS = 30;
+
+  private final Connection connection;
+  private final OutboxTable table;
+  private final OutboxRelay relay;
+  private final Invalidator invalidator;
+  private final List<OutboxRow> rows = new ArrayList<>(1);
+  private boolean overflowed;
+
+  OutboxTransaction(
+      Connection connection, OutboxTable table, OutboxRelay relay, Invalidator invalidator) {
+    this.connection = connection;
+    this.table = table;
+    this.relay = relay;
+    this.invalidator = invalidator;
+  }
+
+  /** Records {@link Cache#invalidate}. */
+  public <K> void invalidate(Cache<K, ?> cache, K key) throws SQLException {
+    insert(List.of(row(invalidator.ofKey(cache, key))));
+  }
+
+  /** Records {@link Cache#invalidateAll}, as one row per key. */
+  public <K> void invalidateAll(Cache<K, ?> cache, Collection<? extends K> keys)
+      throws SQLException {
+    insert(keys.stream().map(key -> row(invalidator.ofKey(cache, key))).toList());
+  }
+
+  /** Records {@link Cache#invalidateTag}. */
+  public void invalidateTag(Cache<?, ?> cache, String tag) throws SQLException {
+    insert(List.of(row(invalidator.ofTag(cache, tag))));
+  }
+
+  /** Records {@link Cache#clear}. */
+  public void clear(Cache<?, ?> cache) throws SQLException {
+    insert(List.of(row(invalidator.ofAll(cache))));
+  }
+
+  /**
+   * Records a call of the {@link Outbox.CustomHandler}, which is repeated when any shard restarts
+   * or fails over.
+   *
+   * @param cache the cache whose name the handler gets
+   * @param sampleKey any key that the Redis ACL permits; it is not invalidated
+   * @param payload the handler's argument
+   */
+  public <K> void custom(Cache<K, ?> cache, K sampleKey, byte[] payload) throws SQLException {
+    requireNonNull(payload, "payload");
+    insert(List.of(relay.newRow(new OutboxMessage(invalidator.ofKey(cache, sampleKey), payload))));
+  }
+
+  /**
+   * Commits the connection, then calls {@link #afterCommit}.
+   *
+   * @return whether Redis confirmed all invalidations
+   * @throws SQLException if the commit fails; if it took effect anyway, a relay delivers the rows
+   */
+  public boolean commit() throws SQLException {
+    try {
+      connection.commit();
+    } catch (SQLException | RuntimeException e) {
+      reset();
+      throw e;
+    }
+    return afterCommit();
+  }
+
+  /** Rolls the connection back and forgets the invalidations. */
+  public void rollback() throws SQLException {
+    reset();
+    connection.rollback();
+  }
+
+  /**
+   * Delivers the invalidations of a transaction that someone else has committed, and waits for
+   * Redis. Uses no database connection, and does not throw in an outage or when interrupted.
+   *
+   * <p>Never call it before the commit: a reader could cache the old value again, while the rows
+   * count as delivered.
+   *
+   * @return whether Redis confirmed all invalidations; if not, a relay delivers the rest
+   */
+  public boolean afterCommit() {
+    try {
+      return deliver().get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException | TimeoutException e) {
+      return false;
+    }
+  }
+
+  /** As {@link #afterCommit}, without blocking. The future completes on Paddock's executor. */
+  public CompletableFuture<Boolean> afterCommitAsync() {
+    return deliver()
+        .thenApplyAsync(confirmed -> confirmed, invalidator.environment().executor())
+        .exceptionally(paddockClosed -> false);
+  }
+
+  /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
+  private CompletableFuture<Boolean> deliver() {
+    List<OutboxRow> committed = List.copyOf(rows);
+    boolean complete = !overflowed;
+    reset();
+    return deliver(committed).thenApply(confirmed -> complete && confirmed == committed.size());
+  }
+
+  private CompletableFuture<Integer> deliver(List<OutboxRow> committed) {
+    if (committed.size() <= OutboxStore.BATCH) {
+      return relay.delivery.deliver(committed);
+    }
+    List<OutboxRow> rest = committed.subList(OutboxStore.BATCH, committed.size());
+    return relay
+        .delivery
+        .deliver(committed.subList(0, OutboxStore.BATCH))
+        .thenComposeAsync(
+            confirmed ->
+                confirmed == 0
+                    ? completedFuture(0)
+                    : deliver(rest).thenApply(more -> confirmed + more),
+            invalidator.environment().executor());
+  }
+
+  private void reset() {
+    rows.clear();
+    overflowed = false;
+  }
+
+  private OutboxRow row(Invalidation invalidation) {
+    return relay.newRow(new OutboxMessage(invalidation, null));
+  }
+
+  private void insert(List<OutboxRow> added) throws SQLException {
+    if (connection.getAutoCommit()) {
+      throw new IllegalStateException(
+          "The outbox needs a transaction: call connection.setAutoCommit(false) before changing the data");
+    }
+    table.insert(connection, added, relay.nowMillis());
+    int room = MAX_REMEMBERED - rows.size();
+    overflowed |= added.size() > room;
+    rows.addAll(added.size() > room ? added.subList(0, room) : added);
+  }
+}

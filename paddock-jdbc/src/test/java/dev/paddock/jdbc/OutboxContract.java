@@ -1,0 +1,330 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheBuilder;
+import dev.paddock.Codecs;
+import dev.paddock.Paddock;
+import dev.paddock.spi.Invalidator;
+import dev.paddock.testkit.InMemoryPaddock;
+import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The outbox on a real database, with Redis in memory and virtual time. */
+abstract class OutboxContract {
+  static final int RETENTION_SECONDS = 8;
+  private static final AtomicInteger TABLES = new AtomicInteger();
+
+  final InMemoryPaddock fleet = InMemoryPaddock.virtual(1);
+  final VirtualEnvironment time = fleet.environment();
+  final InMemoryRedis redis = fleet.redis();
+  final Cache<String, String> cache = posts(fleet.paddock()).build();
+  final String table = "outbox_" + TABLES.incrementAndGet();
+  Connection connection;
+  Connection pooled;
+  OneConnectionPool pool;
+  Outbox outbox;
+  OutboxTransaction tx;
+
+  abstract Connection connect() throws SQLException;
+
+  /** A statement that moves the session far from UTC. */
+  String setTimeZone() {
+    return "SET TIME ZONE '+09:00'";
+  }
+
+  @BeforeEach
+  void open() throws SQLException {
+    connection = connect();
+    connection.setAutoCommit(false);
+    pooled = connect();
+    pool = new OneConnectionPool(pooled);
+    Outbox.createTable(pool.dataSource(), table);
+    outbox = start("shop", fleet.paddock().invalidator(), null);
+    tx = outbox.on(connection);
+  }
+
+  @AfterEach
+  void close() throws SQLException {
+    connection.close();
+    pooled.setAutoCommit(true);
+    sql("DROP TABLE " + table);
+    pooled.close();
+    fleet.close();
+  }
+
+  static CacheBuilder<String, String> posts(Paddock paddock) {
+    return paddock
+        .<String, String>cache("posts", Codecs.string())
+        .keyPrefix("shöp:")
+        .timeToLive(Duration.ofDays(1))
+        .tagLag(Duration.ZERO);
+  }
+
+  Outbox start(String name, Invalidator invalidator, Outbox.CustomHandler handler)
+      throws SQLException {
+    OutboxTable rows = new OutboxTable(pool.dataSource(), table, name);
+    OutboxStore store =
+        OneConnectionPool.replacing(OutboxStore.class, rows, "nowMillis", this::databaseMillis);
+    OutboxRelay relay =
+        new OutboxRelay(
+            name,
+            store,
+            invalidator,
+            handler,
+            Duration.ofSeconds(RETENTION_SECONDS),
+            Duration.ofMillis(500));
+    relay.start();
+    return new Outbox(rows, relay, invalidator);
+  }
+
+  long databaseMillis() {
+    return time.wallMillis();
+  }
+
+  /** Stops the writer's relay, and starts one in a process that has built no cache. */
+  Outbox survivor() throws SQLException {
+    outbox.close();
+    return start("shop", fleet.newProcess().invalidator(), null);
+  }
+
+  <T> T await(CompletionStage<T> stage) {
+    return time.await(stage, Duration.ofMinutes(1));
+  }
+
+  void pass(int seconds) {
+    time.advance(Duration.ofSeconds(seconds));
+  }
+
+  void put(String... keys) {
+    Stream.of(keys).forEach(key -> await(cache.putAsync(key, "old")));
+  }
+
+  String read(String key) {
+    return await(cache.lookupAsync(key)).value();
+  }
+
+  boolean commit() throws SQLException {
+    connection.commit();
+    return await(tx.afterCommitAsync());
+  }
+
+  void sql(String sql) throws SQLException {
+    try (Statement statement = pooled.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  long rows() throws SQLException {
+    try (Statement statement = pooled.createStatement();
+        ResultSet count = statement.executeQuery("SELECT COUNT(*) FROM " + table)) {
+      count.next();
+      return count.getLong(1);
+    }
+  }
+
+  @Test
+  void commit_deliversOnceAndDeletesTheRowAfterItsRetention() throws SQLException {
+    put("a");
+    tx.invalidate(cache, "a");
+    assertThat(read("a")).isEqualTo("old");
+    assertThat(commit()).isTrue();
+    assertThat(read("a")).isNull();
+
+    put("a");
+    pass(RETENTION_SECONDS - 1);
+    assertThat(rows()).isOne();
+    pass(3);
+    assertThat(rows()).isZero();
+    assertThat(read("a")).isEqualTo("old");
+    assertThat(outbox.state()).isEqualTo(new OutboxState(0, Duration.ZERO, 1, 0, 0, true));
+  }
+
+  @Test
+  void rollbackAndSavepoints_removeTheirRows() throws SQLException {
+    put("rolled back", "kept");
+    tx.invalidate(cache, "rolled back");
+    tx.rollback();
+    tx.invalidate(cache, "kept");
+    Savepoint savepoint = connection.setSavepoint();
+    tx.invalidate(cache, "nested");
+    connection.rollback(savepoint);
+    assertThat(commit()).isTrue();
+    pass(2);
+
+    assertThat(read("rolled back")).isEqualTo("old");
+    assertThat(read("kept")).isNull();
+    assertThat(rows()).isOne();
+    assertThat(outbox.state().backlog()).isZero();
+  }
+
+  @Test
+  void crashedWriter_aProcessWithoutTheCacheDeliversKeysTagsAndClears() throws SQLException {
+    List<String> keys = List.of("nul\0key", "日本語😀", "'; --", "A ", "x".repeat(1_000));
+    keys.forEach(this::put);
+    put("a");
+    await(cache.putAsync("tagged", "old", cache.options().tags("größe😀")));
+    survivor();
+    tx.invalidateAll(cache, keys);
+    tx.invalidateTag(cache, "größe😀");
+    connection.commit();
+    assertThat(read("tagged")).isEqualTo("old");
+    pass(2);
+
+    assertThat(keys).allSatisfy(key -> assertThat(read(key)).isNull());
+    assertThat(read("tagged")).isNull();
+    assertThat(read("a")).isEqualTo("old");
+
+    tx.clear(cache);
+    connection.commit();
+    pass(2);
+    assertThat(read("a")).isNull();
+  }
+
+  @Test
+  void longTransaction_blocksNobodyAndIsRetainedFromItsDelivery() throws SQLException {
+    put("slow");
+    InMemoryRedis.Saved snapshot = redis.save();
+    try (Connection slow = connect()) {
+      slow.setAutoCommit(false);
+      outbox.on(slow).invalidate(cache, "slow");
+      tx.invalidateAll(cache, IntStream.range(0, 40).mapToObj(i -> "fast" + i).toList());
+      connection.commit();
+      Outbox.createTable(pool.dataSource(), table);
+      pass(RETENTION_SECONDS + 3);
+      assertThat(rows()).isZero();
+      assertThat(read("slow")).isEqualTo("old");
+      slow.commit();
+    }
+    pass(3);
+    assertThat(read("slow")).isNull();
+
+    redis.restart(snapshot);
+    pass(1);
+    assertThat(read("slow")).isNull();
+  }
+
+  @Test
+  void restartFromASnapshot_twoNewRelaysRepeatEveryBatchOnce() throws SQLException {
+    put("first", "last");
+    InMemoryRedis.Saved snapshot = redis.save();
+    tx.invalidate(cache, "first");
+    tx.invalidateAll(cache, Collections.nCopies(OutboxStore.BATCH, "hot"));
+    tx.invalidate(cache, "last");
+    assertThat(commit()).isTrue();
+    outbox.close();
+    pass(10 * RETENTION_SECONDS);
+    redis.restart(snapshot);
+    assertThat(read("first")).isEqualTo("old");
+
+    Outbox one = survivor();
+    Outbox two = survivor();
+    pass(3);
+
+    assertThat(read("first")).isNull();
+    assertThat(read("last")).isNull();
+    assertThat(one.state().repeated() + two.state().repeated()).isEqualTo(OutboxStore.BATCH + 2);
+  }
+
+  @Test
+  void sharedTable_anotherNameLeavesTheRowsAlone() throws SQLException {
+    outbox.close();
+    Outbox other = start("SHOP", fleet.newProcess().invalidator(), null);
+    tx.invalidate(cache, "a");
+    connection.commit();
+    pass(3);
+
+    assertThat(other.state()).isEqualTo(new OutboxState(0, Duration.ZERO, 0, 0, 0, true));
+    assertThat(survivor().state())
+        .isEqualTo(new OutboxState(1, Duration.ofSeconds(3), 0, 0, 0, true));
+  }
+
+  @Test
+  void poolWithDirtyReadsAndNoAutoCommit_relaySeesOnlyCommittedRows() throws SQLException {
+    pooled.setTransactionIsolation(Connection.TRANSACTION_READ_UNCOMMITTED);
+    pooled.setAutoCommit(false);
+    Outbox relay = survivor();
+    tx.invalidate(cache, "a");
+    pass(2);
+    assertThat(relay.state()).isEqualTo(new OutboxState(0, Duration.ZERO, 0, 0, 0, true));
+
+    connection.commit();
+    pass(1);
+    pooled.rollback();
+    pass(3);
+    assertThat(relay.state()).isEqualTo(new OutboxState(0, Duration.ZERO, 1, 0, 0, true));
+  }
+
+  @Test
+  void customPayload_waitsForAHandlerAndIsRepeatedAfterARestart() throws SQLException {
+    byte[] payload = new byte[100_000];
+    new Random(1).nextBytes(payload);
+    put("sample");
+    tx.custom(cache, "sample", payload);
+    assertThat(commit()).isFalse();
+    outbox.close();
+    List<byte[]> handled = new ArrayList<>();
+    start("shop", fleet.newProcess().invalidator(), (name, bytes) -> handled.add(bytes));
+    pass(3);
+    assertThat(handled).containsExactly(payload);
+
+    redis.restart();
+    pass(1);
+    assertThat(handled).hasSize(2);
+    assertThat(read("sample")).isEqualTo("old");
+  }
+
+  @Test
+  void databaseClock_ignoresTheSessionTimeZone() throws SQLException {
+    sql(setTimeZone());
+    long before = System.currentTimeMillis();
+    long now = new OutboxTable(pool.dataSource(), table, "shop").nowMillis();
+    assertThat(now).isBetween(before - 60_000, System.currentTimeMillis() + 60_000);
+  }
+
+  @Test
+  void missingTable_failsAtStartupWithItsDdl() throws SQLException {
+    sql("CREATE SCHEMA IF NOT EXISTS paddock_other");
+    String name = "paddock_other.out$box";
+    Outbox.Builder builder =
+        Outbox.newBuilder("shop", pool.dataSource(), fleet.paddock()).table(name);
+    assertThatThrownBy(builder::build)
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("is missing", "CREATE TABLE IF NOT EXISTS " + name);
+
+    Outbox.createTable(pool.dataSource(), name);
+    try (Outbox built = builder.build()) {
+      tx = built.on(connection);
+      tx.invalidate(cache, "a");
+      assertThat(commit()).isTrue();
+    }
+    OutboxTable store = new OutboxTable(pool.dataSource(), name, "shop");
+    OutboxRow row = store.heads().get(0);
+    store.delete(List.of(row.id()), row.state());
+    assertThat(store.heads()).isEmpty();
+    sql("DROP TABLE " + name);
+  }
+}
