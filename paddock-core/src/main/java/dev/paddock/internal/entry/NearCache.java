@@ -88,11 +88,13 @@ public final class NearCache<K, V> {
 
   /** The answer that is kept for a key; null if there is none that may be used. */
   public @Nullable Lookup<V> get(K key) {
+    // Reading the clock is most of a hit's cost, and is cheaper before the lookups than after.
+    long now = env.nanoTime();
     Near<V> near = values.getIfPresent(key);
     if (near == null) {
       return null;
     }
-    if (isValid(near)) {
+    if (isValid(near, now)) {
       return near.answer;
     }
     values.asMap().remove(key, near);
@@ -105,7 +107,7 @@ public final class NearCache<K, V> {
     return near == null ? null : near.key;
   }
 
-  private boolean isValid(Near<V> near) {
+  private boolean isValid(Near<V> near, long now) {
     if (near.stamp != stamp(near.stripe)) {
       return false;
     }
@@ -117,7 +119,7 @@ public final class NearCache<K, V> {
         }
       }
     }
-    return near.untilNanos - env.nanoTime() > 0;
+    return near.untilNanos - now > 0;
   }
 
   /** What is to be kept later has to be stamped before it is asked for. */
