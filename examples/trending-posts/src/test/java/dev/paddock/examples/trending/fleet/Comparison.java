@@ -101,10 +101,9 @@ final class Comparison {
   static String header() {
     return String.format(
         Locale.ROOT,
-        "%-32s %12s %8s %8s %8s %8s %7s",
+        "%-32s %12s %8s %8s %8s %7s",
         "",
-        "aggregations",
-        "a second",
+        "queries",
         "p50 ms",
         "p99 ms",
         "max ms",
@@ -114,10 +113,9 @@ final class Comparison {
   static String row(Minute minute) {
     return String.format(
         Locale.ROOT,
-        "%-32s %12d %8.2f %8d %8d %8d %7d",
+        "%-32s %12d %8d %8d %8d %7d",
         minute.variant().title(),
         minute.total(),
-        minute.total() / (double) minute.aggregations().size(),
         minute.percentile(50),
         minute.percentile(99),
         minute.percentile(100),

@@ -20,7 +20,7 @@ record Minute(Variant variant, List<Answer> answers, List<Long> aggregations) {
         "Spring's cache on Redis",
         "--paddock.enabled=false --spring.cache.type=redis --spring.cache.redis.time-to-live=10s"),
     FRESH("Paddock, always fresh", "--paddock.caches.trending.serve-stale-for=0"),
-    PADDOCK("Paddock, stale while refreshed", "");
+    PADDOCK("Paddock, stale-while-revalidate", "");
 
     private final String title;
     private final String properties;
