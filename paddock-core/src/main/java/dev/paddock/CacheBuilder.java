@@ -49,6 +49,7 @@ public final class CacheBuilder<K, V> {
   private @Nullable Duration outageTimeToLive;
   private @Nullable Integer maxConcurrentLoads;
   private @Nullable Integer maxQueuedLoads;
+  private @Nullable LoadLimit loadLimit;
   private @Nullable String keyPrefix;
   private @Nullable Integer compressAbove;
   private @Nullable Integer maxValueBytes;
@@ -518,6 +519,27 @@ public final class CacheBuilder<K, V> {
     return this;
   }
 
+  /** Sets a {@link #loadLimit(LoadLimit) fleet-wide load limit} with the default lease time. */
+  public CacheBuilder<K, V> loadLimit(String name, int permits) {
+    return loadLimit(new LoadLimit(name, permits));
+  }
+
+  /**
+   * Limits the concurrent loads of all caches and processes that use the limit's name. Up to {@link
+   * #maxQueuedLoads} loads wait for a permit, those with callers before refreshes. A caller without
+   * a permit after {@link #maxWait} gets a stale value, its fallback or a {@link
+   * TooManyLoadsException}. A call of a bulk loader takes one permit, and a nested load borrows
+   * that of the outer load. Without the store, each process uses its last known share.
+   *
+   * @param limit none by default; caches of one Paddock must agree on the settings for a name
+   * @return this
+   * @throws IllegalStateException if it was set before
+   */
+  public CacheBuilder<K, V> loadLimit(LoadLimit limit) {
+    loadLimit = once("loadLimit", loadLimit, requireNonNull(limit, "loadLimit"));
+    return this;
+  }
+
   /**
    * Sets what all keys of this cache begin with in the store, for example the name of the
    * application and a colon.
@@ -872,6 +894,7 @@ public final class CacheBuilder<K, V> {
                 or(nearTimeToLive, Duration.ofSeconds(5)),
                 tagLag,
                 or(tagSkew, Duration.ofMillis(100)),
+                loadLimit,
                 or(refreshOnCaller, false),
                 taskDecorator,
                 or(copyValues, false),

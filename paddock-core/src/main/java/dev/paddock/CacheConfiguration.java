@@ -55,6 +55,7 @@ import org.jspecify.annotations.Nullable;
  * @param tagLag how long after an invalidation by tag other processes may serve what it has
  *     outdated; null if values have no tags
  * @param tagSkew by how much the clocks of the store's parts may differ
+ * @param loadLimit the fleet-wide limit on its loads; null for none
  * @param refreshOnCaller whether the caller that wins a refresh runs it
  * @param taskDecorator carries a caller's context to the executor; null for none
  * @param copyValues whether callers that share a load get separate copies
@@ -103,6 +104,7 @@ public record CacheConfiguration<K, V>(
     Duration nearTimeToLive,
     @Nullable Duration tagLag,
     Duration tagSkew,
+    @Nullable LoadLimit loadLimit,
     boolean refreshOnCaller,
     @Nullable UnaryOperator<Runnable> taskDecorator,
     boolean copyValues,
@@ -188,6 +190,7 @@ public record CacheConfiguration<K, V>(
         nearTimeToLive,
         tagLag,
         tagSkew,
+        null,
         false,
         null,
         false,

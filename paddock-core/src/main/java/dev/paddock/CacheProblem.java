@@ -33,6 +33,8 @@ public record CacheProblem(String cache, Kind kind, String message) {
     VALUES_NOT_STORED,
     /** Refreshes fail while callers get the old value. */
     REFRESH_FAILING,
+    /** A fleet-wide load limit is not enforced as configured. */
+    LOAD_LIMIT_DEGRADED,
     /** Calls or loads are rejected because a limit was reached. */
     OVERLOADED,
     /** Failed invalidations are waiting to be replayed. */

@@ -110,4 +110,10 @@ public interface LoadContext<K, V> {
    * whatever the loader returns.
    */
   void markAbsent();
+
+  /**
+   * Returns this load's {@link LoadLimit} permit early, because it no longer uses the source.
+   * Idempotent and safe on any thread. Does nothing without a limit or in a bulk load.
+   */
+  default void releasePermit() {}
 }

@@ -110,6 +110,11 @@ public final class Paddock implements AutoCloseable {
     return engine.state(requireNonNull(cache, "cache"));
   }
 
+  /** Returns this process's view of each {@link LoadLimit}, by name. Never blocks. */
+  public List<LoadLimitState> loadLimits() {
+    return engine.loadLimits();
+  }
+
   /**
    * Returns the caches that have been built so far, for operators: who uses a cache keeps it.
    *

@@ -6,8 +6,9 @@ package dev.paddock;
 
 /**
  * As many loads run as may ({@link CacheBuilder#maxConcurrentLoads}, or that of the {@link
- * Paddock.Builder}), and as many wait as may. The caller had no stale value to fall back to and no
- * fallback. Nothing was loaded for it.
+ * Paddock.Builder}), and as many wait as may; or a {@link LoadLimit} had no permit within {@code
+ * maxWait}. The caller had no stale value to fall back to and no fallback. Nothing was loaded for
+ * it.
  */
 public final class TooManyLoadsException extends PaddockException {
   private static final long serialVersionUID = 1L;

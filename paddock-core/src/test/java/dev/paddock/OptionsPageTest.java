@@ -154,6 +154,7 @@ final class OptionsPageTest {
       case "enabled" -> opened.switched.isEmpty() ? "true" : "?";
       case "loader" -> built.loader() == null ? "none" : "?";
       case "taskDecorator" -> built.taskDecorator() == null ? "none" : "?";
+      case "loadLimit" -> built.loadLimit() == null ? "none" : "?";
       case "bulkLoader" -> built.bulkLoader() == null ? "none" : "?";
       case "keyFormat" ->
           Arrays.equals(built.keyFormat().format(-7L), KeyFormats.standard().format(-7L))

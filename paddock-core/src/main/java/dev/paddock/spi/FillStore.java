@@ -171,6 +171,29 @@ public interface FillStore {
   HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint);
 
   /**
+   * Acquires, renews and returns permits of a fleet-wide load limit. Idempotent by process and
+   * sequence.
+   *
+   * @param request what the process holds and needs
+   * @return what it may use; by default "not supported", so that the limit applies to each process
+   *     separately, with a warning
+   */
+  default CompletionStage<PermitReply> syncPermits(PermitRequest request) {
+    return CompletableFuture.completedFuture(
+        new PermitReply(request.permits(), request.permits(), 0, 0, false, false, List.of()));
+  }
+
+  /**
+   * Subscribes a process to changes of a load limit.
+   *
+   * @return the subscription; by default null, so that the engine polls
+   */
+  default @Nullable HintSubscription watchPermits(
+      StoreKey key, String process, PermitListener listener) {
+    return null;
+  }
+
+  /**
    * Names the part of the store that has a key and may fail by itself, without a round trip: where
    * that does not answer, the others are asked all the same.
    *

@@ -20,6 +20,9 @@ import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.PermitListener;
+import dev.paddock.spi.PermitReply;
+import dev.paddock.spi.PermitRequest;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
@@ -55,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  * wall clock nor a step of it matters; a step of a server's clock is noticed with the next reply.
  */
 public final class RedisFillStore implements FillStore {
+  static final ScriptText PERMITS =
+      ScriptText.withRules(List.of("common"), List.of("rules"), "PERMITS");
+
   private static final byte[] NOTHING = {};
   private static final byte[] CHANGES = "pdk:changes:".getBytes(US_ASCII);
   private static final byte[] YES = {'1'};
@@ -442,6 +448,29 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
     return new ServerGenerations(transport, scripts, form).read(key, allShards);
+  }
+
+  @Override
+  public CompletionStage<PermitReply> syncPermits(PermitRequest request) {
+    StoreKey key = request.key();
+    if (closed.get()) {
+      return CompletableFuture.failedFuture(Failures.closed("PERMITS", key));
+    }
+    return scripts.call(
+        PERMITS,
+        "PERMITS",
+        key,
+        new byte[][] {key.bytes()},
+        PermitMessages.arguments(request, channels),
+        PermitMessages::reply);
+  }
+
+  @Override
+  public HintSubscription watchPermits(StoreKey key, String process, PermitListener listener) {
+    return closed.get()
+        ? NoHints.INSTANCE
+        : transport.subscribe(
+            key.bytes(), message -> PermitMessages.deliver(message, process, listener));
   }
 
   @Override

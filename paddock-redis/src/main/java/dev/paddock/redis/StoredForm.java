@@ -275,6 +275,7 @@ public final class StoredForm {
     for (LeaseScript script : LeaseScript.values()) {
       all.put(script.name(), script.text().sha1());
     }
+    all.put("PERMITS", RedisFillStore.PERMITS.sha1());
     for (RedlockScript script : RedlockScript.values()) {
       all.put(script.name(), script.text().sha1());
     }

@@ -41,7 +41,14 @@ final class ScriptLintTest {
                 .map(
                     script -> new Sample(script.name(), COMMON, RULES, own(script), script.text())),
             Arrays.stream(LeaseScript.values()).map(ScriptLintTest::ofLeases),
-            Arrays.stream(RedlockScript.values()).map(ScriptLintTest::ofRedlock))
+            Arrays.stream(RedlockScript.values()).map(ScriptLintTest::ofRedlock),
+            Stream.of(
+                new Sample(
+                    "PERMITS",
+                    COMMON,
+                    RULES,
+                    LuaScripts.text("permits.lua"),
+                    RedisFillStore.PERMITS)))
         .flatMap(each -> each);
   }
 

@@ -241,7 +241,7 @@ final class BulkRead<K, V> {
     if (caller != null) {
       caller.answer(new Lookup<>(Lookup.State.MISSING, null, false));
     } else {
-      Runnable end = this::complete;
+      Runnable end = foreground.inCallerScope(this::complete);
       if (!engine.execute(end)) {
         end.run();
       }

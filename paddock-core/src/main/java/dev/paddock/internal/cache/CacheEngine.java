@@ -26,6 +26,7 @@ import dev.paddock.internal.load.Call;
 import dev.paddock.internal.load.CallerContext;
 import dev.paddock.internal.load.CoalescedLoads;
 import dev.paddock.internal.load.LoadGate;
+import dev.paddock.internal.load.LoadLimiter;
 import dev.paddock.internal.load.LoadStack;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
@@ -50,11 +51,15 @@ final class CacheEngine<K, V> implements Cache<K, V> {
   /** Null without a bulk loader. */
   private final @Nullable CoalescedLoads<K, V> coalesced;
 
-  CacheEngine(EngineContext engine, LoadGate gate, CacheConfiguration<K, V> config) {
+  CacheEngine(
+      EngineContext engine,
+      LoadGate gate,
+      @Nullable LoadLimiter limiter,
+      CacheConfiguration<K, V> config) {
     this.engine = engine;
     this.config = config;
     this.defaults = CallOptions.of(config);
-    this.parts = CacheParts.of(engine, config);
+    this.parts = CacheParts.of(engine, config, limiter);
     this.reads = new ReadPath<>(parts, gate);
     this.changes = new Changes(parts, reads.flights);
     BulkLoader<K, V> bulkLoader = config.bulkLoader();

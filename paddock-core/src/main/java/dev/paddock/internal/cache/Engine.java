@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.Cache;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheProblem;
+import dev.paddock.LoadLimitState;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockListener;
 import dev.paddock.PaddockState;
@@ -16,6 +17,8 @@ import dev.paddock.internal.Events;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.load.Flight;
 import dev.paddock.internal.load.LoadGate;
+import dev.paddock.internal.load.LoadLimiter;
+import dev.paddock.internal.load.LoadLimiters;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
 import dev.paddock.internal.store.LateStore;
@@ -54,6 +57,7 @@ public final class Engine {
   private final Gateway gateway;
   private final EngineContext context;
   private final LoadGate gate;
+  private final LoadLimiters limiters;
   private final ReentrantLock building = new ReentrantLock();
   private final Map<String, CacheEngine<?, ?>> caches = new ConcurrentSkipListMap<>();
   private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closed =
@@ -81,6 +85,7 @@ public final class Engine {
     this.context = new EngineContext(env, store, options, listeners);
     this.gateway = context.gateway();
     this.gate = new LoadGate(maxConcurrentLoads, maxQueuedLoads);
+    this.limiters = new LoadLimiters(context);
   }
 
   /**
@@ -97,10 +102,13 @@ public final class Engine {
     if (context.isClosed()) {
       throw new PaddockClosedException("closed: can't make the cache " + configuration.name());
     }
-    CacheEngine<K, V> cache = new CacheEngine<>(context, gate, configuration);
-    KeySpace space = cache.parts.space();
+    CacheEngine<K, V> cache;
+    KeySpace space;
     building.lock();
     try {
+      LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
+      cache = new CacheEngine<>(context, gate, limiter, configuration);
+      space = cache.parts.space();
       if (caches.containsKey(cache.name())) {
         throw new IllegalStateException(
             "there is a cache named \""
@@ -109,6 +117,7 @@ public final class Engine {
       }
       space.separateFrom(caches.values().stream().map(other -> other.parts.space()).toList());
       caches.put(cache.name(), cache);
+      limiters.add(limiter);
     } finally {
       building.unlock();
     }
@@ -124,6 +133,10 @@ public final class Engine {
   /** Returns the current problems of all caches. */
   public List<CacheProblem> problems() {
     return context.problems().current();
+  }
+
+  public List<LoadLimitState> loadLimits() {
+    return limiters.states();
   }
 
   private List<Flight<?, ?>> flights(@Nullable String only) {
@@ -268,6 +281,7 @@ public final class Engine {
   private CompletableFuture<@Nullable Void> drain(boolean close) {
     List<CompletableFuture<?>> work = new ArrayList<>();
     flights(null).forEach(flight -> work.add(flight.stop(close)));
+    work.addAll(limiters.stop());
     caches.values().forEach(cache -> work.add(cache.changes.drain()));
     CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
     Environment.Timer limit =

@@ -32,7 +32,11 @@ public final class AsyncCall<K, V> extends Call<K, V> {
       boolean refresh,
       Executor executor) {
     super(key, storeKey, loader, options, startNanos, refresh);
-    this.executor = executor;
+    // Calls that a loader chains to this one are nested too.
+    this.executor =
+        permits.isEmpty()
+            ? executor
+            : task -> executor.execute(() -> LoadStack.runWith(permits, task));
   }
 
   @Override

@@ -69,6 +69,10 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     }
   }
 
+  /** The permits of the loaders that made the bulk read. */
+  final List<Permit> callerPermits = LoadStack.permits();
+
+  private final CacheParts<K, V> cache;
   private final Environment env;
   private final BulkLoader<K, V> loader;
   private final KeySpace space;
@@ -104,6 +108,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       Context context,
       Runnable onDecided,
       Runnable onIdle) {
+    this.cache = cache;
     this.env = cache.engine().env();
     this.space = cache.space();
     this.caller = caller;
@@ -119,6 +124,11 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   /** Whether no thread is inside the bulk loader while it loads. */
   public boolean runsElsewhere() {
     return loader instanceof AsyncBulkLoader;
+  }
+
+  /** Makes the calls that a task chains to a nested bulk read nested too. */
+  public Runnable inCallerScope(Runnable task) {
+    return () -> LoadStack.runWith(callerPermits, task);
   }
 
   public void expect(List<? extends Call<K, V>> calls) {
@@ -247,32 +257,51 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
     if (next.isEmpty()) {
       onIdle.run();
     } else {
-      handOver(next, number);
+      awaitPermit(next, number);
     }
   }
 
-  private void handOver(List<Part<K, V>> parts, long number) {
-    boolean accepted =
-        context.execute(
-            new Call.Step() {
-              @Override
-              public void run() {
-                load(parts, number);
-              }
-
-              @Override
-              public void dropped() {
-                giveUp(parts);
-                ended(number);
-              }
-            });
-    if (!accepted) {
-      giveUp(parts);
-      ended(number);
+  private void awaitPermit(List<Part<K, V>> parts, long number) {
+    BatchPermit<K, V> batch =
+        cache.limiter() == null
+            ? null
+            : BatchPermit.of(cache, parts.stream().map(part -> part.run).toList());
+    if (batch == null) {
+      handOver(parts, number, List.of());
+    } else {
+      batch.request(
+          runs ->
+              handOver(
+                  parts.stream().filter(part -> runs.contains(part.run)).toList(),
+                  number,
+                  List.of(batch.permit)));
     }
   }
 
-  private void load(List<Part<K, V>> parts, long number) {
+  private void handOver(List<Part<K, V>> parts, long number, List<Permit> permits) {
+    Call.Step step =
+        new Call.Step() {
+          @Override
+          public void run() {
+            load(parts, number, permits);
+          }
+
+          @Override
+          public void dropped() {
+            permits.forEach(Permit::release);
+            giveUp(parts);
+            ended(number);
+          }
+        };
+    if (parts.isEmpty() || !context.execute(step)) {
+      step.dropped();
+    }
+  }
+
+  private void load(List<Part<K, V>> parts, long number, List<Permit> permits) {
+    if (runsElsewhere()) {
+      permits.forEach(permit -> permit.expireIfForgotten(cache));
+    }
     Environment.Timer overdue = limitRun(number);
     Map<K, Part<K, V>> byKey = new LinkedHashMap<>();
     for (Part<K, V> part : parts) {
@@ -294,21 +323,24 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
                 throw new IllegalStateException(
                     "the asynchronous bulk loader returned null instead of a stage");
               }
-              stage.whenComplete((values, error) -> loaded(byKey, values, error, overdue, number));
+              stage.whenComplete(
+                  (values, error) -> loaded(byKey, values, error, overdue, number, permits));
             } else {
-              loaded(byKey, loader.load(keys, all), null, overdue, number);
+              loaded(byKey, loader.load(keys, all), null, overdue, number, permits);
             }
           } catch (Error e) {
-            loaded(byKey, null, e, overdue, number);
+            loaded(byKey, null, e, overdue, number, permits);
             throw e;
           } catch (Throwable e) {
-            loaded(byKey, null, e, overdue, number);
+            loaded(byKey, null, e, overdue, number, permits);
           }
         };
     List<StoreKey> storeKeys = parts.stream().map(part -> part.run.storeKey()).toList();
+    List<Permit> scope =
+        parts.stream().map(part -> part.run.scope()).reduce(permits, Permit::union);
     caller.run(
-        () -> LoadStack.run(space, storeKeys, reentrant, loading),
-        error -> loaded(byKey, null, error, overdue, number));
+        () -> LoadStack.run(space, storeKeys, reentrant, scope, loading),
+        error -> loaded(byKey, null, error, overdue, number, permits));
   }
 
   /** Null where the environment is closed, and nothing waits for the next run. */
@@ -326,7 +358,9 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
       @Nullable Map<? extends K, ? extends @Nullable V> values,
       @Nullable Throwable error,
       Environment.@Nullable Timer overdue,
-      long number) {
+      long number,
+      List<Permit> permits) {
+    permits.forEach(Permit::release);
     Throwable failure =
         error == null && values == null
             ? new IllegalStateException(

@@ -30,9 +30,11 @@ public record CacheParts<K, V>(
     EntryPolicy<V> policy,
     EntryFactory entries,
     LocalState<K, V> local,
-    EarlyRefresh early) {
+    EarlyRefresh early,
+    @Nullable LoadLimiter limiter) {
 
-  public static <K, V> CacheParts<K, V> of(EngineContext engine, CacheConfiguration<K, V> config) {
+  public static <K, V> CacheParts<K, V> of(
+      EngineContext engine, CacheConfiguration<K, V> config, @Nullable LoadLimiter limiter) {
     CacheEvents events = new CacheEvents(engine, config.name());
     KeySpace space = new KeySpace(config);
     EntryCoder<V> coder = new EntryCoder<>(config);
@@ -62,7 +64,8 @@ public record CacheParts<K, V>(
             new PendingInvalidations(engine, config, space.prefix())),
         new EntryFactory(engine, config, coder.schemaVersion(), barriers, space),
         new LocalState<>(engine, config, events, space.prefix(), barriers),
-        new EarlyRefresh(engine.env(), engine.events(), config));
+        new EarlyRefresh(engine.env(), engine.events(), config),
+        limiter);
   }
 
   /** Whether a caller must be able to leave its own load, which therefore runs on the executor. */

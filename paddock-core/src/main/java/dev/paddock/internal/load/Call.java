@@ -12,6 +12,7 @@ import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,9 @@ public abstract class Call<K, V> {
 
   /** Made by a loader, on the thread where that runs. */
   public final boolean nested = LoadStack.isLoading();
+
+  /** The fleet-wide permits of the loaders that made this call. */
+  final List<Permit> permits;
 
   /** A stored entry that this call could not use and that is to be replaced. */
   public @Nullable StoredEntry broken;
@@ -96,6 +100,8 @@ public abstract class Call<K, V> {
   Environment.@Nullable Timer loadTimer;
   long waitingSinceNanos = NOT_WAITING;
   @Nullable Consumer<WaitEnd> waitEnds;
+  private @Nullable Runnable keyWait;
+  private List<Runnable> otherWaits = List.of();
 
   public Call(
       K key,
@@ -111,6 +117,10 @@ public abstract class Call<K, V> {
     this.startNanos = startNanos;
     this.refresh = refresh;
     this.forced = refresh;
+    this.permits =
+        loader instanceof BulkLoad<K, V> batch
+            ? batch.callerPermits
+            : nested ? LoadStack.permits() : List.of();
   }
 
   /** A piece of work in the caller's context. */
@@ -185,5 +195,44 @@ public abstract class Call<K, V> {
   /** The context to restore around a loader that runs as a step of this call. */
   CallerContext stepContext() {
     return blocks() ? CallerContext.NONE : context;
+  }
+
+  /** Whether its load goes before refreshes. */
+  boolean needsValue() {
+    return !refresh && !refreshing;
+  }
+
+  void blockOnKey(LoadLimiter limiter) {
+    if (keyWait == null) {
+      keyWait = limiter.block(this, storeKey);
+    }
+  }
+
+  void unblockKey() {
+    if (keyWait != null) {
+      keyWait.run();
+      keyWait = null;
+    }
+  }
+
+  /** Tells the limits whose permits it holds that it waits for a cache outside them. */
+  void blockOtherLimits(@Nullable LoadLimiter own) {
+    if (!permits.isEmpty()) {
+      otherWaits =
+          permits.stream()
+              .map(permit -> permit.limiter)
+              .filter(limiter -> limiter != own)
+              .distinct()
+              .map(limiter -> limiter.block(this, null))
+              .toList();
+    }
+  }
+
+  void unblock() {
+    unblockKey();
+    for (Runnable end : otherWaits) {
+      end.run();
+    }
+    otherWaits = List.of();
   }
 }

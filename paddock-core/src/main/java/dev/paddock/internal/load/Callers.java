@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class Callers<K, V> {
   private final EngineContext engine;
   private final String cache;
+  private final @Nullable LoadLimiter limiter;
   private final Consumer<Runnable> turn;
   private final Consumer<Call<K, V>> onMaxWait;
   private final WaitTimer timer;
@@ -38,10 +39,10 @@ final class Callers<K, V> {
    * @param turn runs a task in a turn of the flight
    * @param onMaxWait takes a caller, which has been removed, whose time is over; called in a turn
    */
-  Callers(
-      EngineContext engine, String cache, Consumer<Runnable> turn, Consumer<Call<K, V>> onMaxWait) {
-    this.engine = engine;
-    this.cache = cache;
+  Callers(CacheParts<K, V> parts, Consumer<Runnable> turn, Consumer<Call<K, V>> onMaxWait) {
+    this.engine = parts.engine();
+    this.cache = parts.config().name();
+    this.limiter = parts.limiter();
     this.turn = turn;
     this.timer = new WaitTimer(engine.env(), turn);
     this.onMaxWait = onMaxWait;
@@ -76,6 +77,23 @@ final class Callers<K, V> {
     List<Call<K, V>> all = new ArrayList<>(covered);
     all.addAll(late);
     return all;
+  }
+
+  boolean isCovered(Call<K, V> call) {
+    return covered.contains(call);
+  }
+
+  /** The key's holder may be queued for the fleet-wide limit, and must learn who waits for it. */
+  void awaitHolder() {
+    if (limiter != null) {
+      all().forEach(this::awaitHolder);
+    }
+  }
+
+  void awaitHolder(Call<K, V> call) {
+    if (limiter != null) {
+      call.blockOnKey(limiter);
+    }
   }
 
   boolean remove(Call<K, V> call) {
@@ -114,6 +132,7 @@ final class Callers<K, V> {
       return;
     }
     call.waits();
+    call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();
     call.waitingSinceNanos = now;
     if (call.loader instanceof WaitObserver observer) {
@@ -170,6 +189,7 @@ final class Callers<K, V> {
 
   /** Stops a caller's clocks. */
   void endWait(Call<K, V> call, WaitEnd end) {
+    call.unblock();
     cancelLoadTimer(call);
     if (call.maxWait != null) {
       call.maxWait.cancel();

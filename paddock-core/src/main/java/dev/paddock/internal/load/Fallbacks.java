@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheEvent.Degraded.How;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
+import dev.paddock.LoadLimit;
 import dev.paddock.Otherwise;
 import dev.paddock.PaddockException;
 import dev.paddock.TooManyLoadsException;
@@ -91,6 +92,20 @@ final class Fallbacks<K, V> {
       Call<K, V> call, Reason reason, Duration retryAfter, @Nullable Throwable cause) {
     StoreKey key = call.storeKey;
     String remedy = ", allow stale values, or give the cache a fallback";
+    LoadLimit limit = cache.config().loadLimit();
+    if (limit != null && (reason == Reason.QUEUE_TIMEOUT || reason == Reason.QUEUE_FULL)) {
+      return new TooManyLoadsException(
+          "no permit to load "
+              + key
+              + " under loadLimit "
+              + limit.name()
+              + (reason == Reason.QUEUE_FULL
+                  ? ", and maxQueuedLoads are waiting"
+                  : " within maxWait = " + call.options.maxWait())
+              + ": try again later, raise the limit or maxConcurrentLoads"
+              + remedy
+              + ". If a loader made this call from another thread, use LoadLimit.propagate");
+    }
     return switch (reason) {
       case MAX_WAIT ->
           new FillTimeoutException(
@@ -105,7 +120,7 @@ final class Fallbacks<K, V> {
           new FillTimeoutException(
               "waited "
                   + call.options.maxWait()
-                  + " for a place to load "
+                  + " for a permit to load "
                   + key
                   + ": try again later, raise maxConcurrentLoads or maxWait"
                   + remedy,

@@ -110,9 +110,6 @@ public final class Flight<K, V> {
   /** At least between two refreshes of a value that is then not stored. */
   private static final long UNSTORED_MILLIS = 1_000;
 
-  /** Between two looks whether anybody is left of those who stand in line. */
-  private static final long LOOK_NANOS = 100_000_000L;
-
   final long id;
   private final FlightTable<K, V> table;
   private final CacheParts<K, V> cache;
@@ -154,7 +151,7 @@ public final class Flight<K, V> {
   private boolean degradedLease;
   private volatile @Nullable LoadAttempt<K, V> attempt;
   private LoadGate.@Nullable Ticket admission;
-  private LoadGate.@Nullable Ticket ticket;
+  private @Nullable LoadPermits<K, V> permits;
   private @Nullable StoredEntry staleEntry;
 
   Flight(long id, FlightTable<K, V> table, StoreKey key, Mode mode, @Nullable StoredEntry early) {
@@ -167,7 +164,7 @@ public final class Flight<K, V> {
     this.key = key;
     this.mode = mode;
     this.early = early;
-    this.callers = new Callers<>(engine, config.name(), serial::execute, this::onMaxWait);
+    this.callers = new Callers<>(cache, serial::execute, this::onMaxWait);
     this.requests = new LeaseRequests<>(table, key);
     this.timeouts = new LoadTimeouts<>(table, callers, this::leaveLoad, this::retryAfter);
     this.watch =
@@ -239,15 +236,9 @@ public final class Flight<K, V> {
                 callers.startWait(call);
               }
             }
-            case QUEUED -> {
+            case QUEUED, LOADING -> {
               addLate(call);
-              if (call.nested) {
-                // The loader that made this call may hold the permit that this flight waits for.
-                leaveGate();
-                beginLoad();
-              } else {
-                callers.startWait(call);
-              }
+              requireNonNull(permits).join(call);
             }
             case QUIET -> {
               // What the store did to those before says nothing about this caller.
@@ -258,6 +249,9 @@ public final class Flight<K, V> {
             default -> {
               addLate(call);
               callers.startWait(call);
+              if (state == State.WAITING) {
+                callers.awaitHolder(call);
+              }
             }
           }
         });
@@ -355,6 +349,7 @@ public final class Flight<K, V> {
   private void onInternalFailure(Throwable bug) {
     dropLease(0);
     for (Call<K, V> call : finish()) {
+      call.unblock();
       call.fail(
           new LoadFailedException(
               "loading " + key + " failed inside Paddock: please report this", bug, Duration.ZERO));
@@ -407,8 +402,11 @@ public final class Flight<K, V> {
     if (callers.isEmpty() && background == null) {
       if (state == State.WAITING) {
         finish();
-      } else if (state == State.ACQUIRING || state == State.QUEUED) {
-        background = Background.of(call);
+      } else if (state == State.ACQUIRING || (permits != null && permits.isQueued())) {
+        background =
+            state == State.LOADING
+                ? new Background<>(call, requireNonNull(call.loader))
+                : Background.of(call);
       }
     }
   }
@@ -643,21 +641,26 @@ public final class Flight<K, V> {
     }
     state = State.WAITING;
     callers.startWaits(null);
+    callers.awaitHolder();
     watch.waitFor(leftMillis * 1_000_000L);
   }
 
   private void onMaxWait(Call<K, V> call) {
+    LoadPermits<K, V> queued = permits != null && permits.isQueued() ? permits : null;
     if (call.fromBatch) {
       call.direct = true;
       table.loadDirectly(call, requireNonNull(call.loader));
-    } else if (state == State.QUEUED) {
+    } else if (queued != null) {
       table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter(), null);
-      endsForNobody();
     } else if (call.options.otherwise() instanceof Otherwise.LoadDegraded<K, V>
         && !table.fallbacks.hasStale(call)) {
       table.loadAlone(call, Mode.DEGRADED);
     } else {
       table.fallbacks.answer(call, Reason.MAX_WAIT, retryAfter(), null);
+    }
+    LoadAttempt<K, V> load = attempt;
+    if (queued != null && !endsForNobody() && load != null && call == load.sponsor) {
+      queued.leaveBatch();
     }
     if (state == State.WAITING && callers.isEmpty()) {
       if (background == null) {
@@ -728,50 +731,13 @@ public final class Flight<K, V> {
     if (held != null && !degradedLease) {
       held.start();
     }
-    // A load that a loader waits for must not wait for that one's place; nor may the keys of a bulk
-    // load, which is one call of its loader, wait for one another's.
-    boolean beside =
-        (background != null && background.isBatch())
-            || callers.all().stream()
-                .anyMatch(call -> call.nested || call.loader instanceof BulkLoad);
-    LoadGate.Ticket place =
-        beside
-            ? table.bulkhead.enterBeside()
-            : table.bulkhead.enter(() -> serial.execute(this::onPlace));
-    ticket = place;
-    if (place == null) {
-      onLoadRefused();
-    } else if (place.isIn()) {
-      beginLoad();
-    } else {
-      state = State.QUEUED;
-      callers.startWaits(null);
-      lookForCallers();
-    }
-  }
-
-  /** In line: callers who leave by themselves tell nobody, and must not keep place and lease. */
-  private void lookForCallers() {
-    startTimer(LOOK_NANOS, () -> serial.execute(this::onLook));
-  }
-
-  private void onLook() {
-    if (state != State.QUEUED) {
-      return;
-    }
-    if (!endsForNobody()) {
-      lookForCallers();
-    }
-  }
-
-  private void onPlace() {
-    if (state == State.QUEUED && !endsForNobody()) {
-      beginLoad();
-    }
+    state = State.QUEUED;
+    permits = new LoadPermits<>(this, cache, key, callers, serial);
+    permits.request(table.bulkhead, background);
   }
 
   /** Ends the flight, and gives its lease back, if nobody is left who needs its load. */
-  private boolean endsForNobody() {
+  boolean endsForNobody() {
     callers.prune();
     if (!callers.isEmpty() || background != null) {
       return false;
@@ -781,7 +747,8 @@ public final class Flight<K, V> {
     return true;
   }
 
-  private void onLoadRefused() {
+  void onLoadRefused() {
+    endLoad(false);
     cache.events().loadRefused(key);
     dropLease(0);
     if (callers.isEmpty()) {
@@ -792,7 +759,7 @@ public final class Flight<K, V> {
     }
   }
 
-  private void beginLoad() {
+  void beginLoad() {
     callers.coverAll();
     state = State.LOADING;
     LoadAttempt<K, V> load =
@@ -805,17 +772,16 @@ public final class Flight<K, V> {
   }
 
   private void handOver(LoadAttempt<K, V> load) {
-    LoadGate.Ticket permit = ticket;
+    LoadPermits<K, V> held = requireNonNull(permits);
+    load.permits = held;
     Runnable onEnd =
         () -> {
-          if (permit != null) {
-            permit.leave();
-          }
+          held.release();
           serial.execute(() -> onLoaded(load));
         };
-    List<Call<K, V>> candidates = callers.covered();
+
     if (!load.handOver(
-        candidates, background, onEnd, () -> serial.execute(() -> onLeaderLeft(load)))) {
+        callers.covered(), background, onEnd, () -> serial.execute(() -> onLeaderLeft(load)))) {
       load.ended(LoadEnd.INTERRUPTED);
       attempt = null;
       dropLease(0);
@@ -824,8 +790,13 @@ public final class Flight<K, V> {
       onClose();
       return;
     }
+    startLoadClocks();
+  }
+
+  void startLoadClocks() {
+    LoadAttempt<K, V> load = requireNonNull(attempt);
     Call<K, V> sponsor = requireNonNull(load.sponsor);
-    if (candidates.contains(sponsor)) {
+    if (callers.isCovered(sponsor)) {
       callers.endWait(sponsor, WaitEnd.ANSWERED);
       timeouts.loadStarted(load, sponsor);
     }
@@ -856,7 +827,7 @@ public final class Flight<K, V> {
       // Kept for the fill that may still come; only its renewal ends, so that it lapses.
       held.end();
     }
-    leaveGate();
+    endLoad(false);
     leaveAdmission();
     table.remove(key, this);
     state = State.ABANDONED;
@@ -879,6 +850,7 @@ public final class Flight<K, V> {
     }
     cancelTimer();
     leaveAdmission();
+    requireNonNull(permits).end(false);
     LoadRun<K, V> run = load.run();
     Throwable failure = run.failure();
     if (failure == null) {
@@ -889,7 +861,8 @@ public final class Flight<K, V> {
       onValue(load);
     } else if (run.isGivenUp() || (load.leader != null && run.failedByInterrupt())) {
       load.ended(LoadEnd.INTERRUPTED);
-      onLeaderInterrupted(load.leader, failure);
+      boolean retry = state == State.LOADING && requireNonNull(permits).wasMissing();
+      onLeaderInterrupted(retry ? null : load.leader, failure);
     } else {
       load.ended(LoadEnd.FAILED);
       onLoadFailed(load, failure);
@@ -950,8 +923,8 @@ public final class Flight<K, V> {
     attempt = null;
     if (by == null) {
       background = null;
-    } else {
-      callers.remove(by);
+    } else if (callers.remove(by)) {
+      callers.endWait(by, WaitEnd.CANCELLED);
       by.fail(new PaddockInterruptedException("interrupted while loading " + key, failure));
     }
     if (state == State.ABANDONED) {
@@ -1071,10 +1044,13 @@ public final class Flight<K, V> {
     }
   }
 
-  private void leaveGate() {
-    if (ticket != null) {
-      ticket.leave();
-      ticket = null;
+  private void endLoad(boolean keepBulkhead) {
+    LoadAttempt<K, V> load = attempt;
+    if (load != null) {
+      load.ended(LoadEnd.ABANDONED);
+    }
+    if (permits != null) {
+      permits.end(keepBulkhead);
     }
   }
 
@@ -1099,17 +1075,11 @@ public final class Flight<K, V> {
     if (background != null) {
       background.skip();
     }
-    LoadAttempt<K, V> load = attempt;
-    if (load != null) {
-      load.ended(LoadEnd.ABANDONED);
-    }
+    // Where a loader still runs its place is given back when that ends.
+    endLoad(state == State.LOADING && attempt != null);
     table.remove(key, this);
     table.forget(this);
     leaveAdmission();
-    // Where a loader still runs its place is given back when that ends.
-    if (state != State.LOADING || load == null) {
-      leaveGate();
-    }
     state = State.DONE;
     List<Call<K, V>> all = callers.all();
     callers.clear();

@@ -112,6 +112,10 @@ public final class FlightTable<K, V> {
 
   /** Runs a background batch, which counts as one refresh; false if too many are queued. */
   public boolean refreshBatch(Call.Step step) {
+    if (cache.limiter() != null) {
+      // It holds a fleet-wide permit, for which the refreshes in the gate may be waiting.
+      return cache.engine().execute(step::run);
+    }
     return refreshGate.submit(
         cache.engine(),
         release -> {
@@ -178,6 +182,7 @@ public final class FlightTable<K, V> {
                 fallbacks.answer(call, Fallbacks.Reason.OWN_LOAD_FAILED, Duration.ZERO, failure);
               }
             });
+    run.callerPermits = call.permits;
     call.execute(
         new Call.Step() {
           @Override

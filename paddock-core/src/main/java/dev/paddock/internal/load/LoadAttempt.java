@@ -56,6 +56,7 @@ final class LoadAttempt<K, V> {
   /** The call that supplies the loader and the options. */
   @Nullable Call<K, V> sponsor;
 
+  @Nullable LoadPermits<K, V> permits;
   private @Nullable LoadRun<K, V> run;
   private boolean endReported;
 
@@ -150,6 +151,7 @@ final class LoadAttempt<K, V> {
               }
               onEnd.run();
             });
+    run.permits = permits;
     return run;
   }
 

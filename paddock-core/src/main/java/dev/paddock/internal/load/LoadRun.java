@@ -58,6 +58,11 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** The bytes to store, when the owner of the run has made them. */
   EntryCoder.@Nullable Payload payload;
 
+  /** Null for a direct load, which takes no permit and passes on those of its caller. */
+  @Nullable LoadPermits<K, V> permits;
+
+  List<Permit> callerPermits = List.of();
+
   /**
    * Makes a run.
    *
@@ -85,14 +90,20 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
    * Runs the loader. Never throws an exception; an {@link Error} goes on after the run has ended.
    */
   void run(CallerContext context) {
-    if (loader instanceof BulkLoad) {
+    if (permits != null && !permits.enter(loader)) {
+      giveUp();
+    } else if (loader instanceof BulkLoad) {
       // Only joins a batch, which sets up the context when it runs.
       load();
     } else {
       context.run(
-          () -> LoadStack.run(cache.space(), List.of(storeKey), false, this::load),
+          () -> LoadStack.run(cache.space(), List.of(storeKey), false, scope(), this::load),
           error -> end(null, error));
     }
+  }
+
+  List<Permit> scope() {
+    return permits == null ? callerPermits : permits.scope();
   }
 
   private void load() {
@@ -186,7 +197,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** Whether no thread is inside the loader while it loads. */
   boolean runsElsewhere() {
     return loader instanceof BulkLoad<K, V> together
-        ? together.runsElsewhere()
+        ? together.runsElsewhere() || (permits != null && permits.awaitsBatch())
         : loader instanceof AsyncLoader;
   }
 
@@ -295,6 +306,13 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
           "the cache of " + storeKey + " was built without tags: set tagLag to use them");
     }
     tags.updateAndGet(before -> Limits.tags(before, names));
+  }
+
+  @Override
+  public void releasePermit() {
+    if (permits != null) {
+      permits.releasePermit();
+    }
   }
 
   @Override

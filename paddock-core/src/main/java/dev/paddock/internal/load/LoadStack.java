@@ -9,26 +9,57 @@ import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.spi.StoreKey;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The loaders that the current thread is inside, for detecting nested and recursive calls. */
 public final class LoadStack {
   private record Frame(
-      KeySpace space, Collection<StoreKey> keys, boolean reentrant, @Nullable Frame outer) {}
+      @Nullable KeySpace space,
+      Collection<StoreKey> keys,
+      boolean reentrant,
+      List<Permit> permits,
+      @Nullable Frame outer) {}
 
   private static final ThreadLocal<@Nullable Frame> TOP = new ThreadLocal<>();
 
   private LoadStack() {}
 
   /** A reentrant loader is the cache's own bulk loader, which does not choose its batches. */
-  static void run(KeySpace space, Collection<StoreKey> keys, boolean reentrant, Runnable loader) {
+  static void run(
+      @Nullable KeySpace space,
+      Collection<StoreKey> keys,
+      boolean reentrant,
+      List<Permit> permits,
+      Runnable loader) {
     Frame outer = TOP.get();
-    TOP.set(new Frame(space, keys, reentrant, outer));
+    TOP.set(new Frame(space, keys, reentrant, permits, outer));
     try {
       loader.run();
     } finally {
       TOP.set(outer);
     }
+  }
+
+  /** The fleet-wide permits that a call on this thread may borrow. */
+  static List<Permit> permits() {
+    Frame frame = TOP.get();
+    return frame == null ? List.of() : frame.permits;
+  }
+
+  /** Runs a task as part of the loads that hold the permits, if they still do. */
+  static void runWith(List<Permit> permits, Runnable task) {
+    List<Permit> live = Permit.union(List.of(), permits);
+    if (permits().containsAll(live)) {
+      task.run();
+    } else {
+      run(null, List.of(), false, Permit.union(permits(), live), task);
+    }
+  }
+
+  public static Executor currentScope() {
+    List<Permit> permits = permits();
+    return task -> runWith(permits, task);
   }
 
   static boolean isLoading() {

@@ -96,6 +96,15 @@ public final class CacheEvents {
     }
   }
 
+  public void loadLimitDegraded(String limit, String cause) {
+    problems.report(
+        cache, Kind.LOAD_LIMIT_DEGRADED, limit, "load limit " + limit + " " + cause, null);
+  }
+
+  public void loadLimitRestored(String limit) {
+    problems.resolve(cache, Kind.LOAD_LIMIT_DEGRADED, limit);
+  }
+
   public void loadRefused(StoreKey key) {
     problems.report(
         cache,

@@ -16,6 +16,9 @@ import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.PermitListener;
+import dev.paddock.spi.PermitReply;
+import dev.paddock.spi.PermitRequest;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreFactory;
@@ -158,6 +161,18 @@ public final class LateStore implements FillStore {
   @Override
   public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
     return ask(store -> store.generation(key, allShards));
+  }
+
+  @Override
+  public CompletionStage<PermitReply> syncPermits(PermitRequest request) {
+    return ask(store -> store.syncPermits(request));
+  }
+
+  @Override
+  public @Nullable HintSubscription watchPermits(
+      StoreKey key, String process, PermitListener listener) {
+    FillStore store = opening.opened();
+    return store == null ? null : store.watchPermits(key, process, listener);
   }
 
   @Override

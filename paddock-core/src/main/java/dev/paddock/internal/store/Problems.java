@@ -121,6 +121,9 @@ public final class Problems {
           case VALUES_NOT_STORED ->
               "Such values are loaded on every read. Check the codec, maxValueBytes and the rate"
                   + " of invalidations.";
+          case LOAD_LIMIT_DEGRADED ->
+              "The source may see more or fewer loads than configured. Check that Redis is reachable,"
+                  + " that the ACL allows pdk:limit:*, and that all processes use the same size.";
           case REFRESH_FAILING ->
               "Callers get the old value until it expires. Check the loader and its source.";
           case OVERLOADED -> "Reduce concurrency, or check for a slow source.";

@@ -1,0 +1,19 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock;
+
+/**
+ * One process's view of a {@link LoadLimit}. See {@link Paddock#loadLimits()}.
+ *
+ * @param name the name of the limit
+ * @param permits the size in effect for the fleet
+ * @param held the permits that this process holds, in use or not
+ * @param running the permits that its loads are using
+ * @param queued its loads that wait for a permit
+ * @param share how many loads it would run without the store
+ * @param coordinated false while it uses that share
+ */
+public record LoadLimitState(
+    String name, int permits, int held, int running, int queued, int share, boolean coordinated) {}

@@ -1,0 +1,83 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.internal.Serial;
+import dev.paddock.internal.load.Permit.Outcome;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gets one permit for one call of a bulk loader. Keys can leave while it is queued. Thread-safe.
+ */
+final class BatchPermit<K, V> {
+  final Permit permit;
+  private final Serial serial;
+  private final Set<LoadRun<K, V>> runs;
+  private Consumer<Set<LoadRun<K, V>>> onDone = remaining -> {};
+  private boolean done;
+
+  private BatchPermit(CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.Claim> claims) {
+    this.runs = new LinkedHashSet<>(runs);
+    this.serial = new Serial(LoadLimiter::logBug);
+    this.permit = new Permit(cache, claims, outcome -> serial.execute(() -> onPermit(outcome)));
+  }
+
+  /** Null if the loads need no permit. */
+  static <K, V> @Nullable BatchPermit<K, V> of(CacheParts<K, V> cache, List<LoadRun<K, V>> runs) {
+    List<Permit.Claim> claims = new ArrayList<>();
+    for (LoadRun<K, V> run : runs) {
+      if (run.permits != null && run.permits.claim != null) {
+        claims.add(run.permits.claim);
+      }
+    }
+    return claims.isEmpty() ? null : new BatchPermit<>(cache, runs, claims);
+  }
+
+  /** Passes on the loads that remain once the permit is granted, or once none of them needs it. */
+  void request(Consumer<Set<LoadRun<K, V>>> then) {
+    serial.execute(
+        () -> {
+          onDone = then;
+          for (LoadRun<K, V> run : runs) {
+            if (run.permits != null) {
+              run.permits.inBatch(() -> serial.execute(() -> leave(run)));
+            }
+          }
+          permit.limiter.request(permit, false);
+        });
+  }
+
+  private void onPermit(Outcome outcome) {
+    if (done) {
+      return;
+    }
+    done = outcome == Outcome.GRANTED;
+    for (LoadRun<K, V> run : runs) {
+      if (run.permits != null) {
+        run.permits.onBatchPermit(outcome);
+      }
+    }
+    if (done) {
+      onDone.accept(runs);
+    }
+  }
+
+  private void leave(LoadRun<K, V> run) {
+    if (done || !runs.remove(run)) {
+      return;
+    }
+    run.giveUp();
+    if (runs.stream().allMatch(other -> other.permits == null)) {
+      done = true;
+      permit.release();
+      onDone.accept(runs);
+    }
+  }
+}

@@ -1,0 +1,361 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.LoadLimit;
+import dev.paddock.LoadLimitState;
+import dev.paddock.internal.Serial;
+import dev.paddock.internal.load.Permit.Claim;
+import dev.paddock.internal.load.Permit.Outcome;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.StoreKey;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This process's queue for one fleet-wide load limit. A permit passes from one load to the next
+ * without a round trip; {@link PermitLease} adjusts how many the process holds. Thread-safe.
+ */
+public final class LoadLimiter {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+
+  final LoadLimit limit;
+  private final EngineContext engine;
+  private final Serial serial = new Serial(LoadLimiter::logBug);
+  private final PermitLease lease;
+  private final BlockedCalls blocked = new BlockedCalls();
+
+  /** All waiting requests. The next four sets index them. */
+  private final Set<Permit> queued = new LinkedHashSet<>();
+
+  private final Set<Permit> foreground = new LinkedHashSet<>();
+  private final Set<Permit> refreshes = new LinkedHashSet<>();
+  private final Set<Permit> parkedForeground = new LinkedHashSet<>();
+  private final Set<Permit> borrowers = new LinkedHashSet<>();
+
+  /** Requests that the store has not been asked about, and those that the current report covers. */
+  private final Set<Permit> unreported = new LinkedHashSet<>();
+
+  private final Set<Permit> reported = new LinkedHashSet<>();
+
+  /** By cache. Refreshes count separately, so that they can't fill the queue of callers. */
+  private final Map<String, AtomicInteger> foregroundLengths = new HashMap<>();
+
+  private final Map<String, AtomicInteger> refreshLengths = new HashMap<>();
+
+  private Set<String> awaited = new HashSet<>();
+  private int running;
+  private int runningForeground;
+  private long lastGrantNanos;
+  private @Nullable Permit cycleBreaker;
+  private boolean watchingWaits;
+  private volatile LoadLimitState state;
+
+  LoadLimiter(EngineContext engine, String cache, LoadLimit limit) {
+    this.engine = engine;
+    this.limit = limit;
+    this.lease = new PermitLease(engine, cache, limit, this::execute, this::onAnswer);
+    this.state = lease.state(0, 0);
+    this.lastGrantNanos = engine.env().nanoTime();
+  }
+
+  static void logBug(Throwable bug) {
+    LOGGER.log(
+        System.Logger.Level.ERROR, "A load limit failed inside Paddock: please report this", bug);
+  }
+
+  LoadLimitState state() {
+    return state;
+  }
+
+  /** Joins the fleet, so that the fallback share is known before the first load. */
+  void start() {
+    execute(lease::reportSoon);
+  }
+
+  CompletableFuture<Boolean> stop() {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    execute(() -> lease.stop(done));
+    return done;
+  }
+
+  void request(Permit permit, boolean parked) {
+    execute(
+        () -> {
+          if (permit.released) {
+            return;
+          }
+          permit.parked = parked;
+          queued.add(permit);
+          if (!parked) {
+            unreported.add(permit);
+          }
+          for (Claim claim : permit.claims) {
+            claim.permit = permit;
+            inherit(permit, claim);
+          }
+          if (isAwaited(permit, BlockedCalls.NESTED)) {
+            lease.reportSoon();
+          }
+        });
+  }
+
+  void unpark(Permit permit) {
+    execute(
+        () -> {
+          if (queued.contains(permit) && permit.parked) {
+            permit.parked = false;
+            unreported.add(permit);
+            index(permit);
+          }
+        });
+  }
+
+  /** Gives a load the priority and the permits of a call that waits for it. */
+  void join(Claim claim, Call<?, ?> call) {
+    boolean urgent = call.needsValue();
+    execute(
+        () -> {
+          claim.foreground |= urgent;
+          claim.nested |= call.nested;
+          claim.lenders.addAll(lenders(call));
+          if (claim.permit != null && queued.contains(claim.permit)) {
+            inherit(claim.permit, claim);
+          }
+        });
+  }
+
+  private List<Permit> lenders(Call<?, ?> call) {
+    List<Permit> lenders = new ArrayList<>(call.permits);
+    lenders.removeIf(permit -> permit.limiter != this || permit.released);
+    return lenders;
+  }
+
+  private void inherit(Permit permit, Claim claim) {
+    permit.foreground |= claim.foreground;
+    permit.nested |= claim.nested;
+    permit.lenders.addAll(claim.lenders);
+    index(permit);
+  }
+
+  private void index(Permit permit) {
+    include(foreground, permit, permit.foreground && !permit.parked);
+    include(refreshes, permit, !permit.foreground && !permit.parked);
+    include(parkedForeground, permit, permit.foreground && permit.parked);
+    include(borrowers, permit, !permit.lenders.isEmpty());
+  }
+
+  private void include(Set<Permit> set, Permit permit, boolean belongs) {
+    if (belongs && queued.contains(permit)) {
+      set.add(permit);
+    } else {
+      set.remove(permit);
+    }
+  }
+
+  private void dequeue(Permit permit) {
+    if (queued.remove(permit)) {
+      index(permit);
+      unreported.remove(permit);
+      reported.remove(permit);
+      permit.lenders.clear();
+      if (permit.counted != null) {
+        permit.counted.decrementAndGet();
+      }
+    }
+  }
+
+  void release(Permit permit) {
+    execute(
+        () -> {
+          dequeue(permit);
+          if (permit.users != null) {
+            runningForeground -= permit.foreground ? 1 : 0;
+            leave(permit.users, permit);
+            permit.users = null;
+          }
+        });
+  }
+
+  private void leave(Deque<Object> users, Object user) {
+    if (users.remove(user) && users.isEmpty()) {
+      running--;
+    }
+  }
+
+  /**
+   * Reports a wait to the fleet until the returned task runs.
+   *
+   * @param key the key that another process holds; null for a wait outside this limit
+   */
+  Runnable block(Call<?, ?> call, @Nullable StoreKey key) {
+    BlockedCalls.Wait wait = new BlockedCalls.Wait(key, lenders(call), engine.env().nanoTime());
+    if (wait.lenders.isEmpty() && (key == null || !call.needsValue())) {
+      return () -> {};
+    }
+    execute(() -> blocked.add(wait));
+    return () ->
+        execute(
+            () -> {
+              blocked.remove(wait);
+              if (wait.users != null) {
+                leave(wait.users, wait);
+                lease.reportSoon();
+              }
+            });
+  }
+
+  private void execute(Runnable change) {
+    serial.execute(
+        () -> {
+          change.run();
+          grant();
+          report();
+          state = lease.state(running, queued.size());
+        });
+  }
+
+  private void grant() {
+    if (engine.isClosed()) {
+      return;
+    }
+    for (Permit permit : List.copyOf(borrowers)) {
+      Deque<Object> users = Permit.borrow(permit.lenders, permit);
+      if (users != null) {
+        run(permit, users);
+      }
+    }
+    if (blocked.lend()) {
+      lease.reportSoon();
+    }
+    while (running < lease.allowed()) {
+      Set<Permit> next =
+          foreground.isEmpty() && (lease.allowsRefresh() || !parkedForeground.isEmpty())
+              ? refreshes
+              : foreground;
+      if (next.isEmpty()) {
+        return;
+      }
+      lastGrantNanos = engine.env().nanoTime();
+      run(next.iterator().next());
+    }
+  }
+
+  private void run(Permit permit) {
+    running++;
+    run(permit, new ArrayDeque<>(List.of(permit)));
+  }
+
+  private void run(Permit permit, Deque<Object> users) {
+    dequeue(permit);
+    permit.users = users;
+    runningForeground += permit.foreground ? 1 : 0;
+    state = lease.state(running, queued.size());
+    permit.listener.accept(Outcome.GRANTED);
+  }
+
+  private void report() {
+    int wanted = running + foreground.size() + refreshes.size();
+    // Refreshes that keep callers out of maxConcurrentLoads are as urgent as those callers.
+    int urgent =
+        !parkedForeground.isEmpty()
+            ? wanted
+            : foreground.isEmpty()
+                ? Math.min(running, runningForeground)
+                : running + foreground.size();
+    if (lease.needsReport(running, urgent, wanted)) {
+      reported.addAll(unreported);
+      unreported.clear();
+      lease.report(running, urgent, wanted, blocked.tokens(engine.env().nanoTime()));
+    }
+    if (!lease.isAsking()) {
+      announce(reported);
+      announce(unreported);
+    }
+    if (!watchingWaits && !blocked.isEmpty()) {
+      watchingWaits = true;
+      engine.schedule(() -> execute(this::checkWaits), BlockedCalls.FOREGROUND_NANOS);
+    }
+  }
+
+  private void checkWaits() {
+    watchingWaits = false;
+    List<String> tokens = blocked.tokens(engine.env().nanoTime());
+    if (!tokens.equals(lease.reportedWaits())) {
+      lease.reportSoon();
+    }
+    if (tokens.contains(BlockedCalls.BLOCKED)) {
+      breakCycle();
+    }
+  }
+
+  /** A load counts as waiting only once the store has said that no permit is free. */
+  private void announce(Set<Permit> permits) {
+    for (Permit permit : List.copyOf(permits)) {
+      permits.remove(permit);
+      AtomicInteger length =
+          (permit.foreground ? foregroundLengths : refreshLengths)
+              .computeIfAbsent(permit.cache, cache -> new AtomicInteger());
+      if (length.get() >= permit.maxQueued && permit.lenders.isEmpty()) {
+        dequeue(permit);
+        permit.listener.accept(Outcome.REFUSED);
+      } else {
+        length.incrementAndGet();
+        permit.counted = length;
+        permit.listener.accept(Outcome.QUEUED);
+      }
+    }
+  }
+
+  private void onAnswer(List<String> waits) {
+    awaited = new HashSet<>(waits);
+    if (!awaited.isEmpty() && !engine.isClosed()) {
+      for (Permit permit : List.copyOf(queued)) {
+        if (isAwaited(permit, BlockedCalls.NESTED)) {
+          run(permit);
+        } else if (!permit.foreground && isAwaited(permit, BlockedCalls.FOREGROUND)) {
+          permit.foreground = true;
+          index(permit);
+        }
+      }
+    }
+    grant();
+    if (awaited.contains(BlockedCalls.BLOCKED)) {
+      breakCycle();
+    }
+    announce(reported);
+  }
+
+  private boolean isAwaited(Permit permit, String how) {
+    return !awaited.isEmpty()
+        && permit.claims.stream().anyMatch(claim -> awaited.contains(how + claim.key));
+  }
+
+  /** While a permit holder is blocked and the queue stands still, one nested load may run. */
+  private void breakCycle() {
+    long before = engine.env().nanoTime() - BlockedCalls.BLOCKED_NANOS;
+    if (lastGrantNanos - before > 0 || (cycleBreaker != null && !cycleBreaker.released)) {
+      return;
+    }
+    cycleBreaker =
+        queued.stream()
+            .filter(permit -> permit.nested && permit.startNanos - before <= 0)
+            .findFirst()
+            .orElse(null);
+    if (cycleBreaker != null) {
+      run(cycleBreaker);
+    }
+  }
+}

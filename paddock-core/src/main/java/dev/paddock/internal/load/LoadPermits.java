@@ -1,0 +1,308 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.AsyncLoader;
+import dev.paddock.Loader;
+import dev.paddock.internal.Serial;
+import dev.paddock.internal.load.LoadAttempt.Background;
+import dev.paddock.internal.load.Permit.Outcome;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoreKey;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gets one load its permits: first that of {@code maxConcurrentLoads}, then that of the fleet-wide
+ * limit. A key of a bulk load gets the second one later, through its {@link BatchPermit}. Confined
+ * to its flight's serialized tasks unless a method says otherwise.
+ */
+final class LoadPermits<K, V> {
+  /** Callers that leave tell nobody, so a queued load checks for them this often. */
+  private static final long CHECK_NANOS = 100_000_000L;
+
+  private final Flight<K, V> flight;
+  private final CacheParts<K, V> cache;
+  private final Callers<K, V> callers;
+  private final Serial serial;
+  private final @Nullable LoadLimiter limiter;
+  final Permit.@Nullable Claim claim;
+
+  /** Set by the loader when it starts, or by the flight if that gives up first. */
+  private final AtomicBoolean taken = new AtomicBoolean();
+
+  private volatile LoadGate.@Nullable Ticket ticket;
+  private volatile @Nullable Permit permit;
+  private volatile @Nullable Runnable leaveBatch;
+  private volatile List<Permit> scope = List.of();
+  private volatile boolean missing;
+  private boolean batched;
+  private boolean begun;
+  private boolean ended;
+  private long queuedNanos;
+
+  /** Set while the load is known to be queued. */
+  private Environment.@Nullable Timer check;
+
+  LoadPermits(
+      Flight<K, V> flight,
+      CacheParts<K, V> cache,
+      StoreKey key,
+      Callers<K, V> callers,
+      Serial serial) {
+    this.flight = flight;
+    this.cache = cache;
+    this.callers = callers;
+    this.serial = serial;
+    this.limiter = cache.limiter();
+    this.claim = limiter == null ? null : new Permit.Claim(key);
+  }
+
+  private static boolean isBatch(@Nullable Loader<?, ?> loader) {
+    return loader instanceof BulkLoad || loader instanceof CoalescedLoads;
+  }
+
+  void request(LoadGate.Room bulkhead, @Nullable Background<K, V> background) {
+    // A load that a loader waits for must not wait for that loader's place in the bulkhead, nor may
+    // the keys of a bulk load wait for one another's.
+    boolean beside = background != null && background.isBatch();
+    List<Call<K, V>> all = callers.all();
+    for (Call<K, V> call : all) {
+      beside |= call.nested || call.loader instanceof BulkLoad;
+      inherit(call);
+    }
+    batched =
+        all.isEmpty()
+            ? background == null || isBatch(background.loader())
+            : isBatch(all.get(0).loader);
+    LoadGate.Ticket place =
+        beside ? bulkhead.enterBeside() : bulkhead.enter(() -> serial.execute(this::onPlace));
+    ticket = place;
+    if (place == null) {
+      flight.onLoadRefused();
+      return;
+    }
+    boolean in = place.isIn();
+    if (in && (limiter == null || batched)) {
+      begin();
+      return;
+    }
+    if (limiter != null) {
+      Permit requested =
+          new Permit(
+              cache,
+              List.of(requireNonNull(claim)),
+              outcome -> serial.execute(() -> onPermit(outcome)));
+      permit = requested;
+      limiter.request(requested, !in);
+    }
+    if (!in) {
+      startWaiting();
+    }
+  }
+
+  private void inherit(Call<K, V> call) {
+    call.unblockKey();
+    scope = Permit.union(scope, call.permits);
+    if (limiter != null) {
+      limiter.join(requireNonNull(claim), call);
+    }
+  }
+
+  /** A caller has joined the flight while it is queued or loading. */
+  void join(Call<K, V> call) {
+    inherit(call);
+    boolean loading = begun;
+    if (call.nested && !loading) {
+      // The loader that made this call may hold the place that this load waits for.
+      leaveBulkheadQueue();
+      onPlace();
+    }
+    if (loading || check != null) {
+      callers.startWait(call);
+    }
+  }
+
+  private void leaveBulkheadQueue() {
+    LoadGate.Ticket place = ticket;
+    if (place != null && !place.isIn()) {
+      place.leave();
+    }
+  }
+
+  private void onPlace() {
+    Permit requested = permit;
+    if (requested == null || batched) {
+      onPermit(Outcome.GRANTED);
+    } else {
+      requested.limiter.unpark(requested);
+    }
+  }
+
+  private void onPermit(Outcome outcome) {
+    if (begun || ended || flight.endsForNobody()) {
+      return;
+    }
+    if (outcome == Outcome.GRANTED) {
+      leaveBulkheadQueue();
+      begin();
+    } else {
+      onNotGranted(outcome);
+    }
+  }
+
+  private void begin() {
+    begun = true;
+    stopWaiting();
+    flight.beginLoad();
+  }
+
+  private void onNotGranted(Outcome outcome) {
+    // Under refreshOnCaller, a caller with a usable value does not wait behind the whole fleet.
+    if (outcome == Outcome.REFUSED
+        || (!callers.isEmpty() && callers.all().stream().allMatch(call -> call.refreshing))) {
+      flight.onLoadRefused();
+    } else {
+      startWaiting();
+    }
+  }
+
+  private void startWaiting() {
+    if (check == null) {
+      queuedNanos = cache.engine().env().nanoTime();
+      scheduleCheck();
+    }
+    callers.startWaits(null);
+  }
+
+  private void scheduleCheck() {
+    check = cache.engine().schedule(() -> serial.execute(this::onCheck), CHECK_NANOS);
+  }
+
+  private void onCheck() {
+    if (check == null || flight.endsForNobody()) {
+      return;
+    }
+    if (limiter != null
+        && callers.isEmpty()
+        && cache.engine().env().nanoTime() - queuedNanos
+            >= cache.config().maxLoadTime().toNanos()) {
+      flight.onLoadRefused();
+    } else {
+      scheduleCheck();
+    }
+  }
+
+  private void stopWaiting() {
+    if (check != null) {
+      check.cancel();
+      check = null;
+    }
+  }
+
+  boolean isQueued() {
+    return !ended && (!begun || awaitsBatch());
+  }
+
+  /** Whether the key's batch has not been granted its permit. Safe on any thread. */
+  boolean awaitsBatch() {
+    return leaveBatch != null;
+  }
+
+  /** The key's batch is requesting its permit. Safe on any thread. */
+  void inBatch(Runnable leave) {
+    leaveBatch = leave;
+  }
+
+  /** Safe on any thread. */
+  void onBatchPermit(Outcome outcome) {
+    if (outcome == Outcome.GRANTED) {
+      leaveBatch = null;
+    }
+    serial.execute(
+        () -> {
+          if (ended) {
+            leaveBatch();
+          } else if (outcome != Outcome.GRANTED) {
+            onNotGranted(outcome);
+          } else if (check != null) {
+            stopWaiting();
+            flight.startLoadClocks();
+          }
+        });
+  }
+
+  /** Takes the key out of its batch if that is still queued. */
+  void leaveBatch() {
+    Runnable leave = leaveBatch;
+    if (leave != null) {
+      stopWaiting();
+      leave.run();
+    }
+  }
+
+  /** Called on the loader's thread just before it runs; false if it must not. */
+  boolean enter(Loader<K, V> loader) {
+    Permit held = permit;
+    if (limiter == null || isBatch(loader)) {
+      releasePermit();
+      return true;
+    }
+    missing = held == null || batched || (taken.getAndSet(true) && !cache.engine().isClosed());
+    if (held != null && !missing && loader instanceof AsyncLoader) {
+      held.expireIfForgotten(cache);
+    }
+    return !missing;
+  }
+
+  /** Whether {@link #enter} refused, as when a single caller takes over from a bulk read. */
+  boolean wasMissing() {
+    return missing;
+  }
+
+  /** The permits that the loader's own cache calls may borrow. Safe on any thread. */
+  List<Permit> scope() {
+    Permit held = permit;
+    return held == null ? scope : Permit.union(scope, List.of(held));
+  }
+
+  /** The loader has ended. Safe on any thread. */
+  void release() {
+    // The bulkhead first, so that the next load is there to take over the fleet-wide permit.
+    leaveBulkhead();
+    releasePermit();
+  }
+
+  /** The flight no longer needs the load. A running loader keeps its fleet-wide permit. */
+  void end(boolean keepBulkhead) {
+    if (!keepBulkhead) {
+      leaveBulkhead();
+    }
+    ended = true;
+    stopWaiting();
+    leaveBatch();
+    if (!taken.getAndSet(true)) {
+      releasePermit();
+    }
+  }
+
+  private void leaveBulkhead() {
+    LoadGate.Ticket place = ticket;
+    if (place != null) {
+      place.leave();
+    }
+  }
+
+  /** Safe on any thread. */
+  void releasePermit() {
+    Permit held = permit;
+    if (held != null) {
+      held.release();
+    }
+  }
+}

@@ -1,0 +1,130 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoreKey;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One loader call's request for a permit of a {@link LoadLimiter}, and then its use of it. Its
+ * fields belong to the limiter's serialized tasks.
+ */
+final class Permit {
+  enum Outcome {
+    GRANTED,
+    /** No permit is free; {@link #GRANTED} may follow. */
+    QUEUED,
+    REFUSED
+  }
+
+  /** One key of the load, and who needs it. */
+  static final class Claim {
+    final String key;
+    final Set<Permit> lenders = new LinkedHashSet<>();
+    boolean foreground;
+    boolean nested;
+    @Nullable Permit permit;
+
+    Claim(StoreKey key) {
+      this.key = BlockedCalls.digest(key);
+    }
+  }
+
+  final LoadLimiter limiter;
+  final List<Claim> claims;
+  final Consumer<Outcome> listener;
+  final String cache;
+  final int maxQueued;
+  final long startNanos;
+
+  /** The permits of the loaders that wait for this load. */
+  final Set<Permit> lenders = new LinkedHashSet<>();
+
+  boolean foreground;
+  boolean nested;
+
+  /** Waits for {@code maxConcurrentLoads} first. */
+  boolean parked;
+
+  /** The queue length that it counts towards, once it has to wait. */
+  @Nullable AtomicInteger counted;
+
+  /** While it runs: the users of its permit, each borrowing from the one before. */
+  @Nullable Deque<Object> users;
+
+  volatile boolean released;
+  private volatile Environment.@Nullable Timer expiry;
+
+  Permit(CacheParts<?, ?> cache, List<Claim> claims, Consumer<Outcome> listener) {
+    this.limiter = requireNonNull(cache.limiter());
+    this.cache = cache.config().name();
+    this.maxQueued = cache.config().maxQueuedLoads();
+    this.startNanos = cache.engine().env().nanoTime();
+    this.claims = claims;
+    this.listener = listener;
+  }
+
+  /** Lends the first of some permits that is not lent already, and returns its users. */
+  static @Nullable Deque<Object> borrow(Collection<Permit> lenders, Object borrower) {
+    for (Permit lender : lenders) {
+      Deque<Object> users = lender.users;
+      if (users != null && users.peekLast() == lender) {
+        users.add(borrower);
+        return users;
+      }
+    }
+    return null;
+  }
+
+  /** The permits of both lists that have not been released. */
+  static List<Permit> union(List<Permit> first, List<Permit> second) {
+    if (second.isEmpty()) {
+      return first;
+    }
+    Set<Permit> all = new LinkedHashSet<>(first);
+    all.addAll(second);
+    all.removeIf(permit -> permit.released);
+    return List.copyOf(all);
+  }
+
+  /** Keeps a future that never completes from taking the permit away from the fleet for good. */
+  void expireIfForgotten(CacheParts<?, ?> parts) {
+    expiry =
+        parts
+            .engine()
+            .schedule(
+                () -> {
+                  parts
+                      .events()
+                      .loadLimitDegraded(
+                          limiter.limit.name(),
+                          "took a permit back from an asynchronous load after three times maxLoadTime");
+                  release();
+                },
+                3 * parts.config().maxLoadTime().toNanos());
+  }
+
+  /** Returns the permit or leaves the queue. Idempotent, and safe on any thread. */
+  void release() {
+    if (!released) {
+      released = true;
+      limiter.release(this);
+      Environment.Timer timer = expiry;
+      if (timer != null) {
+        timer.cancel();
+      }
+    }
+  }
+}

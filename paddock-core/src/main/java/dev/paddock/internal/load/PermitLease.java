@@ -1,0 +1,342 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.LoadLimit;
+import dev.paddock.LoadLimitState;
+import dev.paddock.internal.Limits;
+import dev.paddock.internal.store.CacheEvents;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.internal.store.Gateway;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.PermitReply;
+import dev.paddock.spi.PermitRequest;
+import dev.paddock.spi.StoreKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The permits that this process holds of one limit. One idempotent report acquires, renews and
+ * returns them, and at most one report is in progress. Confined to the limiter's serialized tasks.
+ */
+final class PermitLease {
+  /** How long after its last report a process counts when fallback shares are computed. */
+  private static final long MEMBERSHIP_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  private static final long MEMBERSHIP_GRACE_MILLIS = 10_000;
+  private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final EngineContext engine;
+  private final CacheEvents events;
+  private final String cache;
+  private final LoadLimit limit;
+  private final StoreKey key;
+  private final String id;
+  private final Executor serial;
+  private final Consumer<List<String>> onAnswer;
+  private final List<CompletableFuture<Boolean>> stopping = new ArrayList<>();
+
+  private PermitRequest sent;
+  private PermitReply reply;
+  private long answeredNanos;
+  private int allowed;
+  private int held;
+  private boolean due;
+  private boolean inProgress;
+  private boolean fallback;
+  private boolean unsupported;
+  private boolean leaving;
+  private boolean failed;
+
+  private boolean member;
+  private long joinedNanos;
+  private int processes;
+
+  /** The count from before an idle period, during which other idle processes were forgotten too. */
+  private int formerProcesses;
+
+  private @Nullable HintSubscription subscription;
+  private boolean notified;
+  private Environment.Timer timer = () -> {};
+
+  PermitLease(
+      EngineContext engine,
+      String cache,
+      LoadLimit limit,
+      Executor serial,
+      Consumer<List<String>> onAnswer) {
+    this.engine = engine;
+    this.events = new CacheEvents(engine, cache);
+    this.cache = cache;
+    this.limit = limit;
+    this.key = StoreKey.of("pdk:limit:{" + limit.name() + "}");
+    this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
+    this.serial = serial;
+    this.onAnswer = onAnswer;
+    this.sent = request(0, 0, 0, 0, List.of());
+    this.reply = new PermitReply(0, limit.permits(), 0, 0, false, false, List.of());
+  }
+
+  /** A load may start while fewer than this many run. */
+  int allowed() {
+    return fallback || isValid(answeredNanos) ? allowed : 0;
+  }
+
+  private boolean isValid(long sentNanos) {
+    return engine.env().nanoTime() - sentNanos < limit.leaseTime().toNanos();
+  }
+
+  boolean allowsRefresh() {
+    return fallback || !reply.foregroundWaiting();
+  }
+
+  /** Whether an answer is on its way that queued loads should wait for. */
+  boolean isAsking() {
+    return inProgress && !fallback;
+  }
+
+  List<String> reportedWaits() {
+    return sent.waits();
+  }
+
+  private int share() {
+    int count = Math.max(processes, formerProcesses);
+    return unsupported ? limit.permits() : count == 0 ? 1 : Math.max(1, reply.permits() / count);
+  }
+
+  LoadLimitState state(int running, int queued) {
+    return new LoadLimitState(
+        limit.name(),
+        reply.permits(),
+        Math.max(held, running),
+        running,
+        queued,
+        share(),
+        !fallback);
+  }
+
+  void reportSoon() {
+    due = true;
+  }
+
+  void stop(CompletableFuture<Boolean> done) {
+    leaving = true;
+    if (unsupported || !(member || inProgress)) {
+      rest();
+      done.complete(true);
+    } else {
+      stopping.add(done);
+      due = true;
+    }
+  }
+
+  /** Unmet demand that the store knows about needs no new report: it sends a notification. */
+  boolean needsReport(int running, int foreground, int wanted) {
+    if (inProgress || unsupported || (engine.isClosed() && stopping.isEmpty())) {
+      return false;
+    }
+    boolean surplus = running < held && (reply.contended() || leaving);
+    boolean shortage =
+        (foreground > Math.max(running, sent.foreground()) && sent.foreground() <= held)
+            || (wanted > Math.max(running, sent.wanted()) && sent.wanted() <= held);
+    return due || (!fallback && (surplus || shortage));
+  }
+
+  private PermitRequest request(
+      long sequence, int holding, int foreground, int wanted, List<String> waits) {
+    return new PermitRequest(
+        key,
+        id,
+        sequence,
+        limit.permits(),
+        Limits.millisRoundedUp(limit.leaseTime()),
+        holding,
+        foreground,
+        wanted,
+        waits,
+        member ? processes : 0,
+        leaving ? 0 : TimeUnit.NANOSECONDS.toMillis(MEMBERSHIP_NANOS) + MEMBERSHIP_GRACE_MILLIS);
+  }
+
+  void report(int running, int foreground, int wanted, List<String> waits) {
+    timer.cancel();
+    due = false;
+    inProgress = true;
+    allowed = fallback && wanted > 0 ? allowed : Math.min(allowed(), running);
+    fallback &= wanted > 0;
+    held = Math.max(running, allowed);
+    PermitRequest request = request(sent.sequence() + 1, held, foreground, wanted, waits);
+    sent = request;
+    List<CompletableFuture<Boolean>> stops = List.copyOf(stopping);
+    stopping.clear();
+    Gateway gateway = engine.gateway();
+    Duration sinceFailure = gateway.sinceFailure();
+    boolean lastTry =
+        failed || (sinceFailure != null && sinceFailure.toMillis() < gateway.timeoutMillis());
+    long sentNanos = engine.env().nanoTime();
+    gateway.ask(
+        cache,
+        "PERMITS",
+        key,
+        () -> gateway.store().syncPermits(request),
+        (answer, error) ->
+            serial.execute(
+                () -> {
+                  inProgress = false;
+                  if (answer != null && isValid(sentNanos)) {
+                    onReply(answer, sentNanos);
+                  } else {
+                    onFailure(lastTry);
+                  }
+                  if (engine.isClosed()) {
+                    rest();
+                  }
+                  stops.forEach(done -> done.complete(true));
+                }),
+        null);
+  }
+
+  private boolean isIdle() {
+    return held == 0 && sent.wanted() == 0 && sent.waits().isEmpty();
+  }
+
+  private void onReply(PermitReply answer, long sentNanos) {
+    if (answer.processes() == 0) {
+      unsupported = true;
+      stopping.forEach(done -> done.complete(true));
+      fallBack("is not supported by this store");
+      return;
+    }
+    if (answer.permits() < limit.permits()) {
+      events.loadLimitDegraded(
+          limit.name(),
+          "has "
+              + limit.permits()
+              + " permits here but "
+              + answer.permits()
+              + " in another process; the smaller number applies");
+    } else {
+      events.loadLimitRestored(limit.name());
+    }
+    reply = answer;
+    answeredNanos = sentNanos;
+    allowed = answer.allowed();
+    held = Math.max(held, allowed);
+    failed = false;
+    fallback = false;
+    if (!member) {
+      member = true;
+      joinedNanos = sentNanos;
+      formerProcesses = Math.max(formerProcesses, processes);
+    } else if (sentNanos - joinedNanos >= MEMBERSHIP_NANOS) {
+      formerProcesses = 0;
+    }
+    processes = answer.processes();
+    subscribe();
+    long renewal = Math.min(limit.leaseTime().toNanos() / 3, notified ? RENEW_NANOS : POLL_NANOS);
+    scheduleNext(
+        Math.min(
+            renewal - (engine.env().nanoTime() - sentNanos),
+            TimeUnit.MILLISECONDS.toNanos(answer.againMillis())));
+    onAnswer.accept(answer.waits());
+  }
+
+  /** One lost reply is not an outage: the permits are still valid, and the report is repeated. */
+  private void onFailure(boolean lastTry) {
+    failed = !isIdle();
+    if (!lastTry) {
+      failed = true;
+      due = true;
+      return;
+    }
+    scheduleNext(RETRY_NANOS);
+    if (sent.wanted() > 0) {
+      fallBack("cannot be coordinated through the store");
+    }
+  }
+
+  private void fallBack(String cause) {
+    fallback = true;
+    allowed = share();
+    events.loadLimitDegraded(
+        limit.name(),
+        cause + ", so this process uses " + allowed + " of its permits independently");
+    onAnswer.accept(List.of());
+  }
+
+  private void scheduleNext(long nanos) {
+    long sequence = sent.sequence();
+    if (isIdle() && !member) {
+      return;
+    }
+    Runnable next = isIdle() ? this::rest : this::reportSoon;
+    timer =
+        engine.schedule(
+            () ->
+                serial.execute(
+                    () -> {
+                      if (sent.sequence() == sequence) {
+                        next.run();
+                      }
+                    }),
+            isIdle() ? MEMBERSHIP_NANOS : Math.max(0, nanos));
+  }
+
+  /** Only members subscribe, because the store counts subscribers to notice a lost record. */
+  private void subscribe() {
+    if (subscription != null || engine.isClosed()) {
+      return;
+    }
+    HintSubscription opened =
+        engine
+            .gateway()
+            .store()
+            .watchPermits(
+                key,
+                id,
+                (count, report) ->
+                    serial.execute(
+                        () -> {
+                          if (member) {
+                            processes = count > 0 ? count : processes;
+                            due |= report;
+                          }
+                        }));
+    subscription = opened;
+    if (opened != null) {
+      opened
+          .ready()
+          .thenAccept(
+              ready ->
+                  serial.execute(
+                      () -> {
+                        if (opened.equals(subscription)) {
+                          notified = ready;
+                          due |= ready && !isIdle();
+                        }
+                      }));
+    }
+  }
+
+  private void rest() {
+    timer.cancel();
+    member = false;
+    notified = false;
+    if (subscription != null) {
+      subscription.close();
+      subscription = null;
+    }
+  }
+}

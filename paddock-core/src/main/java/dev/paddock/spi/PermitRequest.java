@@ -1,0 +1,37 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spi;
+
+import java.util.List;
+
+/**
+ * A process's complete use of a load limit. It replaces the previous report and renews the lease.
+ *
+ * @param key identifies the limit
+ * @param process identifies the process; 16 hexadecimal digits
+ * @param sequence rises with each report; a repeated or overtaken report must be ignored
+ * @param permits the size of the limit as this process has configured it
+ * @param leaseMillis how long the report and the permits last
+ * @param holding the permits it keeps, even if the store has no record of them; it returns all
+ *     others
+ * @param foreground the permits it needs so that no caller waits
+ * @param wanted the permits it needs for refreshes too
+ * @param waits alphanumeric tokens to pass on to other processes. Those that start with {@code F}
+ *     concern only processes with refreshes
+ * @param knownProcesses the number of processes it last saw; 0 if it is joining
+ * @param membershipMillis how long it counts as one of the processes; 0 to leave
+ */
+public record PermitRequest(
+    StoreKey key,
+    String process,
+    long sequence,
+    int permits,
+    long leaseMillis,
+    int holding,
+    int foreground,
+    int wanted,
+    List<String> waits,
+    int knownProcesses,
+    long membershipMillis) {}
