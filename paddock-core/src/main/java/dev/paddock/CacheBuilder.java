@@ -928,8 +928,8 @@ public final class CacheBuilder<K, V> {
     }
     if (near && alwaysFresh != null) {
       throw new IllegalStateException(
-          "alwaysFresh and a near cache exclude each other: leave nearMaxEntries or nearMaxWeight"
-              + " out, or let single calls say alwaysFresh");
+          "alwaysFresh and a near cache exclude each other: remove nearMaxEntries or"
+              + " nearMaxWeight, or set alwaysFresh per call");
     }
     if (tagLag != null && tagLag.isZero() && near) {
       throw new IllegalStateException(

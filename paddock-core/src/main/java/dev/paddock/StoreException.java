@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The store could not be reached, did not answer in time, or refused the operation.
  *
- * <p>Reads never throw it: a store that is gone costs them the protection of the fleet, not the
- * answer. Opening a store, {@code put}, {@code invalidate} and {@code expire} do.
+ * <p>Among reads, only {@code lookup} and {@code lookupAsync} throw it. Without the store, {@code
+ * get} loads in each process independently and {@code getIfPresent} returns null. Opening a store,
+ * writes and invalidations throw it too.
  */
 public class StoreException extends PaddockException {
   private static final long serialVersionUID = 1;

@@ -100,7 +100,7 @@ public final class Engine {
    */
   public <K, V> Cache<K, V> open(CacheConfiguration<K, V> configuration) {
     if (context.isClosed()) {
-      throw new PaddockClosedException("closed: can't make the cache " + configuration.name());
+      throw new PaddockClosedException("closed: can't create the cache " + configuration.name());
     }
     CacheEngine<K, V> cache;
     KeySpace space;
@@ -229,7 +229,7 @@ public final class Engine {
         done.get();
       } else {
 
-        LOGGER.log(System.Logger.Level.WARNING, "closing goes on in the background");
+        LOGGER.log(System.Logger.Level.WARNING, "closing continues in the background");
       }
     } catch (InterruptedException e) {
       // Closing goes on by itself.
@@ -321,7 +321,7 @@ public final class Engine {
         Runtime.getRuntime().removeShutdownHook(thread);
       } catch (IllegalStateException e) {
         // The JVM is shutting down and runs the hook: closing twice is harmless.
-        LOGGER.log(System.Logger.Level.DEBUG, "closed by the end of the JVM", e);
+        LOGGER.log(System.Logger.Level.DEBUG, "closed by JVM shutdown", e);
       }
     }
   }
