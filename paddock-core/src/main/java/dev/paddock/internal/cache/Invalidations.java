@@ -15,10 +15,12 @@ import dev.paddock.internal.store.Gateway;
 import dev.paddock.internal.store.PendingInvalidations;
 import dev.paddock.internal.store.PendingInvalidations.Target;
 import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.Environment;
 import dev.paddock.spi.ReplayQueue;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +70,7 @@ final class Invalidations {
   private final long holdOffMillis;
   private final PendingInvalidations pending;
   private final ReplayQueue<Target> queue;
+  private final AtomicReference<Environment.Timer> secondClear = new AtomicReference<>(() -> {});
   private volatile boolean closed;
 
   Invalidations(CacheParts<?, ?> cache, FlightTable<?, ?> flights) {
@@ -226,9 +229,17 @@ final class Invalidations {
                 () -> replayTag(barriers, Barriers.ALL, null));
     if (!cleared) {
       pending.dropped().add(key, other -> offerKey(other, true));
+    } else if (holdOffMillis > 0) {
+      clearAfterHoldOff();
     }
     cache.events().invalidationOverflow(key, cleared);
     return cleared;
+  }
+
+  /** A clear has no hold-off, so a second one removes what was loaded from a lagging source. */
+  private void clearAfterHoldOff() {
+    Runnable clear = () -> tag(requireNonNull(cache.barriers()), Barriers.ALL, null, failure -> {});
+    secondClear.getAndSet(cache.engine().schedule(clear, holdOffMillis * 1_000_000L)).cancel();
   }
 
   private CompletionStage<?> replayKey(StoreKey key, boolean hard) {
@@ -271,6 +282,7 @@ final class Invalidations {
 
   void close() {
     closed = true;
+    secondClear.getAndSet(() -> {}).cancel();
     queue.close();
     logLost();
   }

@@ -10,9 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.Cache;
 import dev.paddock.StoreException;
 import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -57,15 +59,46 @@ final class ReplayIT extends ClientSuite {
   @Test
   void rejectedWrites_areReplayedBeforeTheNextRead() {
     Cache<String, String> cache = cache(server.uri()).tagLag(Duration.ZERO).build();
-    server.console().command("CONFIG", "SET", "min-replicas-to-write", 1);
+    requireReplicas(server, 1);
     try {
       failChanges(cache);
     } finally {
-      server.console().command("CONFIG", "SET", "min-replicas-to-write", 0);
+      requireReplicas(server, 0);
     }
     assertThat(KEYS).map(key -> cache.get(key, k -> "new")).containsOnly("new");
     until(() -> cache.queuedInvalidations() == 0);
     assertThat(KEYS).map(observer::getIfPresent).doesNotContain("old");
+  }
+
+  @Test
+  @Tag("full")
+  void frozenClusterShard_doesNotHoldUpTheOthers() {
+    RedisClusterProcess cluster = closing(RedisClusterProcess.start());
+    cluster
+        .nodes()
+        .forEach(node -> node.console().command("CONFIG", "SET", "cluster-node-timeout", 120_000));
+    Cache<String, String> cache = cache(cluster.uri()).build();
+    List<String> keys = IntStream.range(0, 300).mapToObj(i -> "k" + i).toList();
+    keys.forEach(key -> cache.put(key, "old"));
+    List<RedisServerProcess> masters = cluster.masters();
+    RedisServerProcess frozen = masters.get(0);
+    Object stuck = frozen.console().command("DBSIZE");
+    masters.forEach(node -> requireReplicas(node, 9));
+    assertThatThrownBy(() -> cache.invalidateAll(keys)).isInstanceOf(StoreException.class);
+    frozen.pause();
+    try {
+      masters.stream().skip(1).forEach(node -> requireReplicas(node, 0));
+      until(() -> stuck.equals((long) cache.queuedInvalidations()));
+    } finally {
+      frozen.resume();
+    }
+    requireReplicas(frozen, 0);
+    until(() -> cache.queuedInvalidations() == 0);
+    assertThat(keys).map(cache::getIfPresent).containsOnlyNulls();
+  }
+
+  private static void requireReplicas(RedisServerProcess node, int replicas) {
+    node.console().command("CONFIG", "SET", "min-replicas-to-write", replicas);
   }
 
   @Test

@@ -22,6 +22,7 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.Paddock;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.TooManyCallsException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
 import dev.paddock.redis.AdoptedForm;
@@ -38,6 +39,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -441,6 +443,32 @@ final class ReplayTest {
     fleet.advance(ofSeconds(2));
     assertThat(get(b)).isEqualTo("v2");
     assertThat(a.lookup("k").value()).isEqualTo("v2");
+  }
+
+  @Test
+  void overflowWithTags_removesWhatWasLoadedInTheHoldOff() {
+    startTagged(builder -> builder.maxQueuedInvalidations(1).holdOff(ofSeconds(5)));
+    down();
+    fails(a.cache.invalidateAllAsync(List.of("k", "second")));
+    up();
+    fleet.advance(ofSeconds(1));
+    assertThat(get(b)).isEqualTo("v2");
+    fleet.source.change();
+    fleet.advance(ofSeconds(5));
+    assertThat(get(b)).isEqualTo("v3");
+  }
+
+  @Test
+  @Tag("ci")
+  void changeRejectedAsOverload_isReplayed() {
+    start(builder -> builder);
+    network(request -> isBad(request) ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    for (int i = 0; i < 250_000; i++) {
+      var unused = a.cache.lookupAsync("bad");
+    }
+    assertThat(error(Change.INVALIDATE.apply(a))).isInstanceOf(TooManyCallsException.class);
+    fleet.advance(ofMillis(800));
+    assertThat(fleet.stored("k")).isNull();
   }
 
   @Test
