@@ -105,7 +105,7 @@ final class ServerStatesIT {
                     .matches(thrown -> !thrown.mayHaveHappened()));
     assertThat(events).noneMatch(CacheEvent.Miss.class::isInstance);
     assertThatExceptionOfType(StoreException.class)
-        .isThrownBy(() -> cache.invalidate("known"))
+        .isThrownBy(() -> cache.invalidate("changed"))
         .withMessageContaining(error)
         .matches(thrown -> !thrown.mayHaveHappened());
     assertThatExceptionOfType(StoreException.class)
@@ -114,6 +114,7 @@ final class ServerStatesIT {
   }
 
   private void healed() {
+    until(() -> events.stream().anyMatch(CacheEvent.InvalidationReplayed.class::isInstance));
     until(() -> "known 1".equals(cache.getIfPresent("known")));
     int before = loads.get();
     assertThat(load("known")).isEqualTo("known 1");
@@ -161,7 +162,7 @@ final class ServerStatesIT {
     assertThat(load("known")).isEqualTo("known 1");
     assertThat(load("other")).isEqualTo("other 2");
     assertThatExceptionOfType(StoreException.class)
-        .isThrownBy(() -> cache.invalidate("known"))
+        .isThrownBy(() -> cache.invalidate("changed"))
         .withMessageContaining("READONLY")
         .matches(thrown -> !thrown.mayHaveHappened());
     assertThat(events)
