@@ -263,9 +263,12 @@ final class Changes {
     return submit(key, true, blocking, returnWhenQueued);
   }
 
-  /** Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. */
+  /**
+   * Succeeds only if the store confirms it, regardless of {@code returnWhenQueued}. Completes on a
+   * thread of the store.
+   */
   CompletableFuture<@Nullable Void> invalidateConfirmed(StoreKey key) {
-    return submit(key, true, false, false);
+    return submit(key, true, true, false);
   }
 
   CompletableFuture<@Nullable Void> expire(StoreKey key, boolean blocking) {
