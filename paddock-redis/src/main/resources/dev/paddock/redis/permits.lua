@@ -4,7 +4,8 @@
 -- ARGV       1 the report: "id seq lease size holding foreground wanted waits", 2 the number of
 --            processes it last saw (0 if it is joining), 3 membership ms (0 to leave), 4 channels
 -- Record     "PDL1 created expected returned roster", then one line per process with permits or
---            demand: "report renewed since held told". The roster is "id:expiry," oldest first.
+--            demand, holders first: "report renewed since held told". The roster is "id:expiry,"
+--            for each process, oldest first.
 -- Reply      status (PERMITS), now, allowed, size, processes, ms until it should report again,
 --            contention (F foreground, R other, N none), the waits of the other processes
 -- Invariant  A process gains only permits that nobody holds, and loses them only by its own report
@@ -14,7 +15,7 @@
 
 local REPORT = '^(([0-9a-f]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([^ ]*))'
 local STATE = '^ ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+)\n'
-local MEMBER, NONE = 34, 1000000000
+local MEMBER, TYPICAL_LINE, NONE = 34, 70, 1000000000
 local SUSPECT_MILLIS, RECOVERY_MILLIS, REMEMBER_MILLIS = 250, 1500, 60000
 local TURN_MILLIS, ROUND_MILLIS = 250, 1000
 
@@ -42,6 +43,7 @@ local function report(text, from)
   return found and {
     line = line, owner = owner, seq = seq + 0, lease = length + 0, size = size + 0, held = held + 0,
     foreground = foreground + 0, wanted = wanted + 0, awaited = waits, renewed = now, since = now,
+    text = '', told = 0, gets = 0, fair = 0, allowed = 0, contention = 1,
   }, last
 end
 
@@ -74,33 +76,54 @@ local age = returned < expected and now >= created and now - created or NONE
 local recovery = (returned > 0 and RECOVERY_MILLIS or SUSPECT_MILLIS) - age
 local processes = max(#roster / MEMBER, returned > 0 and age < REMEMBER_MILLIS and expected or 1)
 
--- The lines are a queue: a process that returns a permit goes to the back.
-local all, placed, new_waits = {}, false, me.awaited ~= ''
-while true do
-  local p, last = report(record, at + 1)
+local function line_at(from)
+  local p, last = report(record, from)
   if not p then
-    break
+    return nil
   end
   local found, stop, renewed, since, held, told = find(record, STATE, last + 1)
   if not found then
+    return nil
+  end
+  p.renewed, p.since, p.held, p.told = min(renewed + 0, now), min(since + 0, now), held + 0, told + 0
+  p.text = sub(record, from, stop)
+  return p
+end
+
+-- The lines are a queue: a process that returns a permit goes to the back.
+local own = find(record, '\n' .. me.owner, 1, true)
+local before = own and line_at(own + 1)
+local live = before and before.renewed + before.lease > now
+if live and before.seq >= me.seq then
+  -- A repeated or overtaken report must not return permits that were granted since.
+  me = before
+end
+local stays = live and me.held >= before.held
+me.since = stays and before.since or now
+local new_waits = me.awaited ~= '' and not (live and before.awaited == me.awaited)
+local blocked = new_waits and find(me.awaited, '[NB]')
+
+-- Waiters too far back to affect any answer are not parsed, which keeps large fleets cheap.
+local all, placed, ahead = {}, false, 0
+while blocked or ahead <= me.size do
+  local p = line_at(at + 1)
+  if not p then
+    at = #record
     break
   end
-  at = stop
-  p.renewed, p.since, p.held, p.told = min(renewed + 0, now), min(since + 0, now), held + 0, told + 0
-  if p.renewed + p.lease > now then
-    if p.owner ~= me.owner then
-      all[#all + 1] = p
-    else
-      if p.seq >= me.seq then
-        -- A repeated or overtaken report must not return permits that were granted since.
-        me = p
-      end
-      new_waits = new_waits and p.awaited ~= me.awaited
-      if me.held >= p.held then
-        all[#all + 1], placed, me.since = me, true, p.since
-      end
+  at = at + #p.text
+  if p.owner == me.owner then
+    if stays then
+      all[#all + 1], placed = me, true
     end
+  elseif p.renewed + p.lease > now then
+    all[#all + 1] = p
+    ahead = ahead + (p.held == 0 and p.foreground > 0 and 1 or 0)
   end
+end
+local front, back = sub(record, at + 1), ''
+if before and own >= at then
+  front, back = sub(record, at + 1, own), sub(record, own + #before.text + 1)
 end
 if not placed then
   all[#all + 1] = me
@@ -113,7 +136,7 @@ end
 local free = size
 for i = 1, #all do
   local p = all[i]
-  p.gets, p.fair = p.held, 0
+  p.gets = p.held
   free = free - p.held
 end
 
@@ -122,7 +145,8 @@ local function cost(field, demand, level)
   local sum = 0
   for i = 1, #all do
     local p = all[i]
-    sum = sum + max(0, min(p[demand], level) - p[field])
+    local missing = (p[demand] < level and p[demand] or level) - p[field]
+    sum = missing > 0 and sum + missing or sum
   end
   return sum
 end
@@ -171,15 +195,19 @@ end
 
 local short_foreground, least_foreground = shortage('foreground')
 local short, least = shortage('wanted')
-local turn = min(TURN_MILLIS, floor(ROUND_MILLIS * size / #all) + 1)
+local queue = #all + (#front + #back) / TYPICAL_LINE
+local turn = min(TURN_MILLIS, floor(ROUND_MILLIS * size / queue) + 1)
 if min(me.gets, me.fair) > me.held then
   me.held, me.since = min(me.gets, me.fair), now
 end
 
 local again = recovery > 0 and recovery or me.lease
 local ttl = #roster > 0 and sub(roster, -17, -2) - now or 0
-local out = {text = '', awaited = '', owner = ''}
-local blocked = find(me.awaited, '[NB]')
+if at < #record then
+  ttl = max(ttl, read('PTTL', V))
+end
+local holders, waiters, last = {text = ''}, {text = ''}, {text = ''}
+local out = {awaited = '', owner = ''}
 for i = 1, #all do
   local p = all[i]
   p.allowed = min(p.gets, p.fair)
@@ -209,8 +237,12 @@ for i = 1, #all do
   end
   if p.held > 0 or p.wanted > 0 or p.awaited ~= '' then
     ttl = max(ttl, p.renewed + p.lease - now)
-    out.text = out.text .. (p.line .. ' ' .. plain(p.renewed) .. ' ' .. plain(p.since) .. ' '
-      .. plain(p.held) .. ' ' .. plain(told) .. '\n')
+    if p.renewed == now or p == me or told ~= p.told then
+      p.text = p.line .. ' ' .. plain(p.renewed) .. ' ' .. plain(p.since) .. ' ' .. plain(p.held)
+        .. ' ' .. plain(told) .. '\n'
+    end
+    local part = p.held > 0 and holders or (p == me and not placed and last or waiters)
+    part.text = part.text .. p.text
   end
 end
 
@@ -218,7 +250,8 @@ if ttl > 0 then
   -- First, because it is never refused under OOM, and then the SET is not either.
   write('PEXPIRE', V, plain(ttl))
   write('SET', V, 'PDL1 ' .. plain(created) .. ' ' .. plain(expected) .. ' ' .. plain(returned)
-    .. ' ' .. sub(roster, 1) .. '\n' .. out.text, 'PX', plain(ttl))
+    .. ' ' .. sub(roster, 1) .. '\n' .. holders.text .. waiters.text .. sub(front, 1)
+    .. last.text .. sub(back, 1), 'PX', plain(ttl))
 else
   write('DEL', V)
 end

@@ -5,7 +5,6 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.spi.StoreKey;
-import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -14,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The waits that other processes must know about. A queued load keeps its key's lease, so whoever
- * waits for that key passes its priority, or its permit, to that load. Confined to the limiter's
- * serialized tasks.
+ * waits for that key passes its priority to that load, or takes the key over. Confined to the
+ * limiter's serialized tasks.
  */
 final class BlockedCalls {
   /** With a key's digest: a caller waits for it, so its load is no longer just a refresh. */
   static final String FOREGROUND = "F";
 
-  /** With a key's digest: a loader waits for it and lends its permit. */
+  /** With a key's digest: a loader waits for it and could load it with its own permit. */
   static final String NESTED = "N";
 
   /** A permit holder has long been waiting for a cache outside this limit, perhaps in a cycle. */
@@ -38,7 +37,6 @@ final class BlockedCalls {
 
     final List<Permit> lenders;
     final long startNanos;
-    @Nullable Deque<Object> users;
 
     Wait(@Nullable StoreKey key, List<Permit> lenders, long startNanos) {
       this.key = key == null ? null : digest(key);
@@ -68,23 +66,11 @@ final class BlockedCalls {
     return plain.isEmpty() && nested.isEmpty();
   }
 
-  /** Sets permits aside for loads in other processes; returns whether there is a new loan. */
-  boolean lend() {
-    boolean lent = false;
-    for (Wait wait : nested) {
-      if (wait.key != null && wait.users == null) {
-        wait.users = Permit.borrow(wait.lenders, wait);
-        lent |= wait.users != null;
-      }
-    }
-    return lent;
-  }
-
-  /** At most one token per permit, and those of the oldest other waits. */
+  /** The tokens of the oldest waits, nested ones first. */
   List<String> tokens(long now) {
     Set<String> tokens = new LinkedHashSet<>();
     for (Wait wait : nested) {
-      if (wait.users != null) {
+      if (wait.key != null && tokens.size() < MAX_TOKENS && Permit.lendable(wait.lenders) != null) {
         tokens.add(NESTED + wait.key);
       } else if (wait.key == null
           && now - wait.startNanos >= BLOCKED_NANOS

@@ -152,7 +152,7 @@ final class Fallbacks<K, V> {
           new LoadFailedException(
               "a load of "
                   + key
-                  + " failed a moment ago; nobody loads it before the cool-down is over",
+                  + " failed a moment ago; it is not retried until the failure backoff (coolDown) ends",
               cause,
               retryAfter);
       case LOAD_FAILED, OWN_LOAD_FAILED ->

@@ -221,7 +221,7 @@ final class FillLease {
     try {
       env.executor().execute(callback);
     } catch (RejectedExecutionException e) {
-      LOGGER.log(System.Logger.Level.DEBUG, "shut down before a lost lease could be told", e);
+      LOGGER.log(System.Logger.Level.DEBUG, "shut down before a lost lease could be reported", e);
     }
   }
 

@@ -747,6 +747,19 @@ public final class Flight<K, V> {
     return true;
   }
 
+  /** Leaves a queued key to another process, whose loader needs it and has a permit. */
+  void giveWay(long nanos) {
+    if (lease != null && !degradedLease) {
+      endLoad(false);
+      dropLease(0);
+      callers.all().forEach(call -> call.forced = call.refresh);
+      requests.reset();
+      state = State.WAITING;
+      callers.startWaits(null);
+      startTimer(nanos, () -> serial.execute(this::lookAgain));
+    }
+  }
+
   void onLoadRefused() {
     endLoad(false);
     cache.events().loadRefused(key);

@@ -183,16 +183,11 @@ public final class LoadLimiter {
           dequeue(permit);
           if (permit.users != null) {
             runningForeground -= permit.foreground ? 1 : 0;
-            leave(permit.users, permit);
+            permit.users.remove(permit);
+            running -= permit.users.isEmpty() ? 1 : 0;
             permit.users = null;
           }
         });
-  }
-
-  private void leave(Deque<Object> users, Object user) {
-    if (users.remove(user) && users.isEmpty()) {
-      running--;
-    }
   }
 
   /**
@@ -205,16 +200,14 @@ public final class LoadLimiter {
     if (wait.lenders.isEmpty() && (key == null || !call.needsValue())) {
       return () -> {};
     }
-    execute(() -> blocked.add(wait));
-    return () ->
-        execute(
-            () -> {
-              blocked.remove(wait);
-              if (wait.users != null) {
-                leave(wait.users, wait);
-                lease.reportSoon();
-              }
-            });
+    execute(
+        () -> {
+          blocked.add(wait);
+          if (key != null && Permit.lendable(wait.lenders) != null) {
+            lease.reportSoon();
+          }
+        });
+    return () -> execute(() -> blocked.remove(wait));
   }
 
   private void execute(Runnable change) {
@@ -232,14 +225,13 @@ public final class LoadLimiter {
       return;
     }
     for (Permit permit : List.copyOf(borrowers)) {
-      Deque<Object> users = Permit.borrow(permit.lenders, permit);
+      Deque<Permit> users = Permit.lendable(permit.lenders);
       if (users != null) {
+        users.add(permit);
         run(permit, users);
       }
     }
-    if (blocked.lend()) {
-      lease.reportSoon();
-    }
+
     while (running < lease.allowed()) {
       Set<Permit> next =
           foreground.isEmpty() && (lease.allowsRefresh() || !parkedForeground.isEmpty())
@@ -258,7 +250,7 @@ public final class LoadLimiter {
     run(permit, new ArrayDeque<>(List.of(permit)));
   }
 
-  private void run(Permit permit, Deque<Object> users) {
+  private void run(Permit permit, Deque<Permit> users) {
     dequeue(permit);
     permit.users = users;
     runningForeground += permit.foreground ? 1 : 0;
@@ -320,12 +312,16 @@ public final class LoadLimiter {
   }
 
   private void onAnswer(List<String> waits) {
+    grant();
     awaited = new HashSet<>(waits);
     if (!awaited.isEmpty() && !engine.isClosed()) {
       for (Permit permit : List.copyOf(queued)) {
-        if (isAwaited(permit, BlockedCalls.NESTED)) {
-          run(permit);
-        } else if (!permit.foreground && isAwaited(permit, BlockedCalls.FOREGROUND)) {
+        for (Claim claim : permit.claims) {
+          if (awaited.contains(BlockedCalls.NESTED + claim.key)) {
+            claim.giveWay.run();
+          }
+        }
+        if (!permit.foreground && isAwaited(permit, BlockedCalls.FOREGROUND)) {
           permit.foreground = true;
           index(permit);
         }

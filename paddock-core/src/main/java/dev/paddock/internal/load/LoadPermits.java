@@ -60,7 +60,8 @@ final class LoadPermits<K, V> {
     this.callers = callers;
     this.serial = serial;
     this.limiter = cache.limiter();
-    this.claim = limiter == null ? null : new Permit.Claim(key);
+    this.claim =
+        limiter == null ? null : new Permit.Claim(key, () -> serial.execute(this::giveWay));
   }
 
   private static boolean isBatch(@Nullable Loader<?, ?> loader) {
@@ -153,6 +154,12 @@ final class LoadPermits<K, V> {
       begin();
     } else {
       onNotGranted(outcome);
+    }
+  }
+
+  private void giveWay() {
+    if (isQueued()) {
+      flight.giveWay(CHECK_NANOS);
     }
   }
 

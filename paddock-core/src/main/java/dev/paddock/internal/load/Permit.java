@@ -37,7 +37,11 @@ final class Permit {
     boolean nested;
     @Nullable Permit permit;
 
-    Claim(StoreKey key) {
+    /** Runs when a loader in another process waits for the key while it is queued here. */
+    final Runnable giveWay;
+
+    Claim(StoreKey key, Runnable giveWay) {
+      this.giveWay = giveWay;
       this.key = BlockedCalls.digest(key);
     }
   }
@@ -62,7 +66,7 @@ final class Permit {
   @Nullable AtomicInteger counted;
 
   /** While it runs: the users of its permit, each borrowing from the one before. */
-  @Nullable Deque<Object> users;
+  @Nullable Deque<Permit> users;
 
   volatile boolean released;
   private volatile Environment.@Nullable Timer expiry;
@@ -76,12 +80,12 @@ final class Permit {
     this.listener = listener;
   }
 
-  /** Lends the first of some permits that is not lent already, and returns its users. */
-  static @Nullable Deque<Object> borrow(Collection<Permit> lenders, Object borrower) {
+  /** The users of the first of some permits that is not lent already. */
+  static @Nullable Deque<Permit> lendable(Collection<Permit> lenders) {
     for (Permit lender : lenders) {
-      Deque<Object> users = lender.users;
+      Deque<Permit> users = lender.users;
       if (users != null && users.peekLast() == lender) {
-        users.add(borrower);
+
         return users;
       }
     }

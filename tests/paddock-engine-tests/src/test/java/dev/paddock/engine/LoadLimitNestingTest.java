@@ -4,6 +4,8 @@
  */
 package dev.paddock.engine;
 
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.AsyncLoader;
@@ -11,6 +13,7 @@ import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.Codecs;
 import dev.paddock.LoadLimit;
+import dev.paddock.Otherwise;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
 import java.util.ArrayList;
@@ -86,7 +89,7 @@ final class LoadLimitNestingTest extends LoadLimitSuite {
 
   @ParameterizedTest
   @CsvSource({"false, false", "true, false", "false, true", "true, true"})
-  void loaderThatNeedsAQueuedKey_lendsItsPermit(boolean remote, boolean batch) {
+  void loaderThatNeedsAQueuedKey_loadsItWithItsOwnPermit(boolean remote, boolean batch) {
     Node a = node("a", 1, builder -> builder.maxConcurrentLoads(1));
     Node holder = remote ? node("b", 1, builder -> builder.maxConcurrentLoads(1)) : a;
     var outer = a.cache.getAsync("outer", later(() -> a.get("inner").future));
@@ -114,5 +117,19 @@ final class LoadLimitNestingTest extends LoadLimitSuite {
     pass(2500);
     assertThat(first).isCompletedWithValue("v1");
     assertThat(second).isCompletedWithValue("v1");
+  }
+
+  @Test
+  void slowLoadOfAKeyThatWasQueuedElsewhere_staysWithinTheLimit() {
+    Node a =
+        node("a", 1, builder -> builder.maxWait(ofMillis(500)).otherwise(Otherwise.loadDegraded()));
+    Node b = node("b", 1);
+    source.takes = ofSeconds(2);
+    Answer outer = a.watch("outer", a.cache.getAsync("outer", later(() -> a.get("inner").future)));
+    pass(10);
+    Answer queued = b.get("inner");
+    pass(3000);
+    assertLoaded(List.of(outer, queued));
+    assertThat(started).containsExactly("inner");
   }
 }

@@ -35,7 +35,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   }
 
   @ParameterizedTest
-  @CsvSource({"8, 16, 50", "5, 16, 60", "6, 1, 20", "7, 3, 30"})
+  @CsvSource({"8, 16, 50", "5, 16, 60", "6, 1, 20", "7, 3, 30", "20, 2, 14"})
   void coldStart_usesTheLimit_andEveryProcessGetsATurn(int processes, int permits, int each) {
     source.takes = ofMillis(20);
     List<Node> nodes = new ArrayList<>();
