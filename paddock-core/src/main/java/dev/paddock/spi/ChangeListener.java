@@ -27,4 +27,12 @@ public interface ChangeListener {
 
   /** Messages may have been missed. */
   void missed();
+
+  /**
+   * An invalidation was announced that the store has no record of. Either it belongs to another
+   * database, or its marker is already lost.
+   *
+   * @param label which marker, see {@link BarrierRequest#label()}
+   */
+  default void unconfirmed(String label) {}
 }

@@ -261,4 +261,14 @@ public interface FillStore {
   default CompletionStage<Void> probe(StoreKey key) {
     return CompletableFuture.allOf();
   }
+
+  /**
+   * Returns the operations that detect lost markers. A store without them must keep each marker for
+   * its whole TTL, and caches with tags then limit the TTL of their values to half of that.
+   *
+   * @return the operations; by default null
+   */
+  default @Nullable MarkerStore markers() {
+    return null;
+  }
 }

@@ -30,6 +30,7 @@ public final class StoredEntry {
   private final long seq;
   private final int schemaVersion;
   private final List<String> tags;
+  private final List<Long> markerVersions;
   private final byte[] payload;
 
   /**
@@ -104,7 +105,56 @@ public final class StoredEntry {
     this.seq = notNegative(seq, "seq");
     this.schemaVersion = (int) notNegative(schemaVersion, "schemaVersion");
     this.tags = List.copyOf(tags);
+    this.markerVersions = List.of();
     this.payload = requireNonNull(payload, "payload");
+  }
+
+  private StoredEntry(StoredEntry entry, long loadStartMillis, List<Long> markerVersions) {
+    this.negative = entry.negative;
+    this.compressed = entry.compressed;
+    this.softExpiryMillis = entry.softExpiryMillis;
+    this.loadStartMillis = notNegative(loadStartMillis, "loadStartMillis");
+    this.loadMillis = entry.loadMillis;
+    this.epoch = entry.epoch;
+    this.seq = entry.seq;
+    this.schemaVersion = entry.schemaVersion;
+    this.tags = entry.tags;
+    this.markerVersions = List.copyOf(markerVersions);
+    this.payload = entry.payload;
+  }
+
+  /**
+   * Returns a copy with another load start.
+   *
+   * @param millis store time; not negative
+   * @return the copy, which shares the payload
+   */
+  public StoredEntry withLoadStart(long millis) {
+    return new StoredEntry(this, millis, markerVersions);
+  }
+
+  /**
+   * Returns a copy that is valid only while its markers have these versions.
+   *
+   * @param versions see {@link #markerVersions()}
+   * @return the copy, which shares the payload
+   * @throws IllegalArgumentException unless there is one for the cache and one for each tag
+   */
+  public StoredEntry withMarkerVersions(List<Long> versions) {
+    if (versions.size() != tags.size() + 1) {
+      throw new IllegalArgumentException(
+          "expected " + (tags.size() + 1) + " marker versions, got " + versions.size());
+    }
+    return new StoredEntry(this, loadStartMillis, versions);
+  }
+
+  /**
+   * Returns the versions of the {@linkplain MarkerStore markers} that this value depends on.
+   *
+   * @return the cache's, then each tag's; empty if the writer recorded none
+   */
+  public List<Long> markerVersions() {
+    return markerVersions;
   }
 
   private static long notNegative(long value, String name) {

@@ -63,6 +63,8 @@ final class ChangeMessages implements Consumer<byte[]> {
             (stored, error) -> {
               if (error != null || stored >= barrier) {
                 listener.raised(label, barrier);
+              } else {
+                listener.unconfirmed(label);
               }
             });
   }

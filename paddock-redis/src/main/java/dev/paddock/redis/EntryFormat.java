@@ -30,7 +30,8 @@ final class EntryFormat {
    *     88     10  schema version, decimal
    *
    * The extension of a tagged value begins with the number of its tags, two digits, and the tags,
-   * each after its length in bytes, four digits.
+   * each after its length in bytes, four digits. Marker versions may follow, with or without tags:
+   * "M", 16 hexadecimal digits for the cache and for each tag, and a line feed.
    *
    * Fields are followed by one space, the last by a line feed. The scripts judge a header by the same
    * rules (rules.lua): a value that they take for fresh and this class can't read would be handed
@@ -55,6 +56,7 @@ final class EntryFormat {
   private static final int TAG_COUNT = 2;
   private static final int TAGS_MAX = 99;
   private static final int TAG_LENGTH = 4;
+  private static final int VERSION = 16;
   private static final byte[] NOTHING = {};
 
   private EntryFormat() {}
@@ -68,17 +70,27 @@ final class EntryFormat {
   static byte[] encode(StoredEntry entry) {
     byte[] payload = entry.payload();
     byte[] extension = extension(entry.tags());
-    int header = FIXED + extension.length;
+    List<Long> versions = entry.markerVersions();
+    int header =
+        FIXED + extension.length + (versions.isEmpty() ? 0 : versionsLength(versions.size()));
     if (header > HEADER_MAX) {
       throw new IllegalArgumentException(
           "the tags of an entry must not need more than "
               + (HEADER_MAX - FIXED)
               + " bytes, need "
-              + extension.length);
+              + (header - FIXED));
     }
     byte[] bytes = new byte[header + (entry.negative() ? 0 : payload.length)];
     putHeader(bytes, entry, header);
     System.arraycopy(extension, 0, bytes, FIXED, extension.length);
+    if (!versions.isEmpty()) {
+      int at = FIXED + extension.length;
+      bytes[at] = 'M';
+      for (int i = 0; i < versions.size(); i++) {
+        Digits.putHex(bytes, at + 1 + i * VERSION, versions.get(i));
+      }
+      bytes[header - 1] = '\n';
+    }
     System.arraycopy(payload, 0, bytes, header, bytes.length - header);
     return bytes;
   }
@@ -145,7 +157,7 @@ final class EntryFormat {
     Digits.putDecimal(to, LENGTH_AT, 4, length);
     to[FLAGS_AT] = (byte) (entry.negative() ? 'N' : 'V');
     to[FLAGS_AT + 1] = (byte) (entry.compressed() ? 'C' : '-');
-    to[FLAGS_AT + 2] = (byte) (length > FIXED ? 'T' : '-');
+    to[FLAGS_AT + 2] = (byte) (entry.tags().isEmpty() ? '-' : 'T');
     to[FLAGS_AT + 3] = '-';
     Digits.putDecimal(to, SOFT_AT, 16, Math.min(entry.softExpiryMillis(), MILLIS_MAX));
     Digits.putDecimal(to, START_AT, 16, Math.min(entry.loadStartMillis(), MILLIS_MAX));
@@ -204,7 +216,7 @@ final class EntryFormat {
       return new ReadReply.Unreadable("a negative entry with a payload");
     }
     List<String> tags = tagged == 'T' ? tags(bytes, (int) length) : List.of();
-    return new ReadReply.Found(
+    StoredEntry entry =
         new StoredEntry(
             kind == 'N',
             compressed == 'C',
@@ -215,7 +227,34 @@ final class EntryFormat {
             seq,
             (int) schema,
             tags,
-            Arrays.copyOfRange(bytes, (int) length, bytes.length)));
+            Arrays.copyOfRange(bytes, (int) length, bytes.length));
+    return new ReadReply.Found(length == FIXED ? entry : withVersions(entry, bytes, (int) length));
+  }
+
+  private static int versionsLength(int count) {
+    return count * VERSION + 2;
+  }
+
+  /** Adds the marker versions that follow the tags. Any other extension is skipped. */
+  private static StoredEntry withVersions(StoredEntry entry, byte[] bytes, int end) {
+    List<String> tags = entry.tags();
+    if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
+      return entry;
+    }
+    int at = tags.isEmpty() ? FIXED : FIXED + TAG_COUNT;
+    for (int i = 0; i < tags.size(); i++) {
+      at += TAG_LENGTH + (int) Digits.decimal(bytes, at, TAG_LENGTH);
+    }
+    Long[] versions = new Long[tags.size() + 1];
+    if (end - at < versionsLength(versions.length) || bytes[at] != 'M') {
+      return entry;
+    }
+    for (int i = 0; i < versions.length; i++) {
+      int from = at + 1 + i * VERSION;
+      // No marker has this version, so a damaged one causes a miss.
+      versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
+    }
+    return entry.withMarkerVersions(List.of(versions));
   }
 
   /** Reads what tools want to know without the payload; null for what is none of Paddock's. */

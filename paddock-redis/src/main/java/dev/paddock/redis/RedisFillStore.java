@@ -20,6 +20,7 @@ import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.PermitListener;
 import dev.paddock.spi.PermitReply;
 import dev.paddock.spi.PermitRequest;
@@ -76,6 +77,7 @@ public final class RedisFillStore implements FillStore {
   private final ScriptCaller scripts;
   private final byte[] channels;
   private final ValueForm form;
+  private final @Nullable MarkerStore markers;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private RedisFillStore(
@@ -85,6 +87,7 @@ public final class RedisFillStore implements FillStore {
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
+    this.markers = form == ValueForm.ADOPTED ? null : new RedisMarkerStore(scripts, closed::get);
     this.channels = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
@@ -118,6 +121,7 @@ public final class RedisFillStore implements FillStore {
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {
     Script.load();
+    RedisMarkerStore.load();
     return StoreOpening.openAsync(
         transport,
         environment,
@@ -368,6 +372,11 @@ public final class RedisFillStore implements FillStore {
       request.label().getBytes(UTF_8)
     };
     return call(Script.RAISE_BARRIER, request.key(), args, Replies::barrier);
+  }
+
+  @Override
+  public @Nullable MarkerStore markers() {
+    return markers;
   }
 
   @Override

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoredEntry;
@@ -28,6 +29,7 @@ final class Replies {
 
   private final byte[] bytes;
   private int at;
+  private long nowMillis;
 
   private Replies(byte[] bytes) {
     this.bytes = bytes;
@@ -64,7 +66,8 @@ final class Replies {
     byte[] status = parts.part(STATUS_CHARACTERS, "its status is unknown");
     long seconds = parts.number(1, SECONDS_DIGITS, "its time is none");
     long micros = parts.number(1, MICROS_DIGITS, "its time is none");
-    clock.heardMillis(seconds * 1000 + micros / 1000);
+    parts.nowMillis = seconds * 1000 + micros / 1000;
+    clock.heardMillis(parts.nowMillis);
     return decoder.decode(status, parts);
   }
 
@@ -135,6 +138,24 @@ final class Replies {
     return millis;
   }
 
+  static MarkerStore.Marker marker(byte[] status, Replies rest) throws Undecodable {
+    status(status, Invalidate.class);
+    long epoch = rest.hex();
+    long barrier = rest.number(16, 16, "its timestamp is malformed");
+    long logLength = rest.number(10, 10, "its log length is malformed");
+    long ttlMillis = rest.number(16, 16, "its TTL is malformed");
+    long version = epoch == StoredEntry.NO_EPOCH ? barrier : epoch;
+    return new MarkerStore.Marker(version, barrier, logLength, ttlMillis, rest.nowMillis);
+  }
+
+  private long hex() throws Undecodable {
+    byte[] digits = part(16, "its version is malformed");
+    if (digits.length != 16 || !Digits.isHex(digits, 0)) {
+      throw new Undecodable("its version is malformed");
+    }
+    return Digits.hex(digits, 0);
+  }
+
   private enum Raise {
     RAISED
   }
@@ -185,7 +206,7 @@ final class Replies {
     return value;
   }
 
-  private byte[] remainder() throws Undecodable {
+  byte[] remainder() throws Undecodable {
     if (at > bytes.length) {
       throw new Undecodable("it is too short");
     }

@@ -272,6 +272,8 @@ public final class StoredForm {
     for (Script script : Script.values()) {
       all.put(script.name(), script.text().sha1());
     }
+    all.put("KEEP_MARKER", RedisMarkerStore.KEEP.sha1());
+    all.put("READ_MARKER", RedisMarkerStore.READ.sha1());
     for (LeaseScript script : LeaseScript.values()) {
       all.put(script.name(), script.text().sha1());
     }

@@ -74,6 +74,8 @@ final class ScriptLint extends Visitor {
           "sub",
           "record_of",
           "answer",
+          "marker_reply",
+          "log_range",
           "micros",
           "standing",
           "token",

@@ -40,6 +40,9 @@ final class ScriptLintTest {
             Arrays.stream(Script.values())
                 .map(
                     script -> new Sample(script.name(), COMMON, RULES, own(script), script.text())),
+            Stream.of(
+                ofMarkers("KEEP_MARKER", RedisMarkerStore.KEEP),
+                ofMarkers("READ_MARKER", RedisMarkerStore.READ)),
             Arrays.stream(LeaseScript.values()).map(ScriptLintTest::ofLeases),
             Arrays.stream(RedlockScript.values()).map(ScriptLintTest::ofRedlock),
             Stream.of(
@@ -50,6 +53,11 @@ final class ScriptLintTest {
                     LuaScripts.text("permits.lua"),
                     RedisFillStore.PERMITS)))
         .flatMap(each -> each);
+  }
+
+  private static Sample ofMarkers(String name, ScriptText whole) {
+    String own = LuaScripts.text(name.toLowerCase(Locale.ROOT) + ".lua");
+    return new Sample(name, COMMON, RULES + LuaScripts.text("marker_rules.lua"), own, whole);
   }
 
   private static Sample ofLeases(LeaseScript script) {

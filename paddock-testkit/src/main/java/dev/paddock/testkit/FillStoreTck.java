@@ -24,10 +24,12 @@ import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.PutOutcome;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,6 +46,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -1556,6 +1559,61 @@ public abstract class FillStoreTck {
       harness.console().command((Object[]) other);
       long raised = raise(0);
       assertThat(barrier()).isEqualTo(raised);
+    }
+  }
+
+  private MarkerStore markers() {
+    Assumptions.assumeTrue(store.markers() != null, "the store has no marker versions");
+    return requireNonNull(store.markers());
+  }
+
+  /** Tests that only a loss or an invalidation changes a marker's version. */
+  @Test
+  public final void marker_keepsItsVersionUntilItIsLostOrRaised() {
+    MarkerStore markers = markers();
+    BarrierRequest request = new BarrierRequest(BARRIER, SPACE, "tred", 0, LONG);
+    assertThat(await(markers.read(BARRIER)).version()).isEqualTo(MarkerStore.NO_VERSION);
+    MarkerStore.Marker created = await(markers.keep(request));
+    assertThat(barrier()).isZero();
+    MarkerStore.Marker extended =
+        await(markers.keep(new BarrierRequest(BARRIER, SPACE, "tred", 0, 10 * LONG)));
+    assertThat(extended.version()).isEqualTo(created.version());
+    assertThat(await(markers.keep(request)).ttlMillis()).isGreaterThan(9 * LONG);
+
+    harness.console().command("DEL", BARRIER.toString());
+    harness.awaitUntil("a later time", () -> serverMillis() > created.nowMillis());
+    MarkerStore.Marker recreated = await(markers.keep(request));
+    harness.awaitUntil("a later time", () -> serverMillis() > recreated.nowMillis());
+    raise(0);
+    assertThat(
+            List.of(
+                MarkerStore.NO_VERSION,
+                created.version(),
+                recreated.version(),
+                await(markers.read(BARRIER)).version()))
+        .doesNotHaveDuplicates();
+  }
+
+  /** Tests the log of tag invalidations where it wraps around, with braces in the key prefix. */
+  @Test
+  public final void tagLog_returnsItsEndOrReportsAGap() {
+    MarkerStore markers = markers();
+    for (String prefix : List.of("log:", "{log}:", "{log:", "{}log:")) {
+      byte[] space = prefix.getBytes(StandardCharsets.UTF_8);
+      StoreKey all = BarrierRequest.keyOf(space, null);
+      await(markers.keep(new BarrierRequest(all, space, "a", 0, LONG)));
+      harness.console().command("SETRANGE", all.toString(), "77", "0000004094");
+      for (String tag : List.of("a", "b", "c")) {
+        await(
+            markers.append(
+                new BarrierRequest(BarrierRequest.keyOf(space, tag), space, "t" + tag, 0, LONG)));
+      }
+
+      MarkerStore.TagLog log = await(markers.readLog(space, 4095));
+      assertThat(List.of("ta", "tb", "tc")).filteredOn(log::mayContain).containsExactly("tb", "tc");
+      assertThat(await(markers.readLog(space, 4097)).mayContain("tc")).isFalse();
+      assertThat(await(markers.readLog(space, 4093)).complete()).isFalse();
+      assertThat(await(markers.readLog(space, 0)).complete()).isFalse();
     }
   }
 

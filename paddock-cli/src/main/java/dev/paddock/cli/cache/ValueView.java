@@ -15,6 +15,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaseIsForeign whether something else is stored in its place
  * @param barriers where the barriers of its tags are, and that of all values under the empty name:
  *     milliseconds of the server's clock
+ * @param markerVersions the current version of the cache's marker, then of each tag's
  * @param nowMillis the server's clock
  */
 record ValueView(
@@ -38,6 +41,7 @@ record ValueView(
     @Nullable FillLease lease,
     boolean leaseIsForeign,
     Map<String, Long> barriers,
+    List<Long> markerVersions,
     long nowMillis) {
 
   /** As JSON. */
@@ -93,12 +97,19 @@ record ValueView(
   /** The tags whose barriers the value does not pass; empty text for the barrier of all values. */
   List<String> outdatedBy() {
     StoredEntry entry = entry();
-    return entry == null
-        ? List.of()
-        : barriers.entrySet().stream()
-            .filter(barrier -> entry.loadStartMillis() <= barrier.getValue())
-            .map(Map.Entry::getKey)
-            .toList();
+    if (entry == null) {
+      return List.of();
+    }
+    List<Long> stored = entry.markerVersions();
+    Set<String> names = new TreeSet<>();
+    for (int i = 0; i < markerVersions.size(); i++) {
+      String name = i == 0 ? "" : entry.tags().get(i - 1);
+      if (entry.loadStartMillis() <= barriers.getOrDefault(name, 0L)
+          || (!stored.isEmpty() && !stored.get(i).equals(markerVersions.get(i)))) {
+        names.add(name);
+      }
+    }
+    return List.copyOf(names);
   }
 
   /** How it is, in plain words, on one line. */
@@ -110,6 +121,9 @@ record ValueView(
               + unreadable.reason()
               + "; it counts as absent, and the next fill replaces it"
           : "nothing is stored";
+    }
+    if (entry.loadStartMillis() == 0) {
+      return "outdated: a tag was invalidated, or a marker was unavailable, during its load";
     }
     long soft = entry.softExpiryMillis();
     String what = entry.negative() ? "negative (\"there is no such value\"), " : "";
@@ -126,11 +140,14 @@ record ValueView(
   }
 
   private String barrierNames() {
-    return String.join(
-        ", ",
-        outdatedBy().stream()
-            .map(tag -> tag.isEmpty() ? "a clear of the cache" : "its tag " + tag)
-            .toList());
+    return String.join(", ", outdatedBy().stream().map(this::cause).toList());
+  }
+
+  private String cause(String tag) {
+    if (barriers.containsKey(tag)) {
+      return tag.isEmpty() ? "a clear of the cache" : "its tag " + tag;
+    }
+    return "a lost marker of " + (tag.isEmpty() ? "the cache" : "its tag " + tag);
   }
 
   /** Who loads, in plain words. */

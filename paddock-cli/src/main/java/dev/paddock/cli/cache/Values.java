@@ -16,6 +16,7 @@ import dev.paddock.cli.tool.Screen;
 import dev.paddock.redis.StoredForm;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.FillStore;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreKey;
@@ -23,6 +24,8 @@ import dev.paddock.spi.StoredEntry;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -114,15 +117,24 @@ final class Values implements AutoCloseable {
     StoredForm.FillLease lease = record == null ? null : StoredForm.fillLease(record);
     foreign |= record != null && lease == null;
     Map<String, Long> barriers = new TreeMap<>();
-    barrier(barriers, space, null);
+    List<Long> versions = new ArrayList<>();
+    versions.add(barrier(barriers, space, null));
     if (reply instanceof ReadReply.Found found
         && !found.entry().tags().equals(StoredEntry.UNREADABLE_TAGS)) {
       for (String tag : found.entry().tags()) {
-        barrier(barriers, space, tag);
+        versions.add(barrier(barriers, space, tag));
       }
     }
     return new ValueView(
-        key.toString(), reply, bytes, left, lease, foreign, barriers, store.nowMillis(key));
+        key.toString(),
+        reply,
+        bytes,
+        left,
+        lease,
+        foreign,
+        barriers,
+        versions,
+        store.nowMillis(key));
   }
 
   private static long size(
@@ -138,12 +150,17 @@ final class Values implements AutoCloseable {
     }
   }
 
-  private void barrier(Map<String, Long> barriers, byte[] space, @Nullable String tag)
+  /** Adds a marker's timestamp if it was raised, and returns its version. */
+  private long barrier(Map<String, Long> barriers, byte[] space, @Nullable String tag)
       throws InterruptedException {
     if (await("GET", store.read(BarrierRequest.keyOf(space, tag)))
         instanceof ReadReply.Found found) {
-      barriers.put(tag == null ? "" : tag, found.entry().loadStartMillis());
+      if (found.entry().loadStartMillis() > 0) {
+        barriers.put(tag == null ? "" : tag, found.entry().loadStartMillis());
+      }
+      return MarkerStore.versionOf(found.entry());
     }
+    return MarkerStore.NO_VERSION;
   }
 
   private <T> T await(String operation, CompletionStage<T> stage) throws InterruptedException {

@@ -86,16 +86,18 @@ final class CacheTrial {
           acl.withoutNotifications(),
           this::notification);
       if (acl.features().contains(Feature.TAGS)) {
-        trial.attempt(
-            "tags",
-            "invalidated a tag",
-            FAULT,
-            () ->
-                trial.await(
-                    store.raiseBarrier(
-                        new BarrierRequest(BarrierRequest.keyOf(space, id), space, id, 0, 1))));
+        trial.attempt("tags", "invalidated a tag", FAULT, this::invalidateTag);
       }
     }
+  }
+
+  private void invalidateTag() throws ExecutionException, InterruptedException, TimeoutException {
+    BarrierRequest request = new BarrierRequest(BarrierRequest.keyOf(space, id), space, id, 0, 1);
+    // Every load of a cache with tags needs write access to the cache's marker.
+    trial.await(
+        Objects.requireNonNull(store.markers())
+            .keep(new BarrierRequest(BarrierRequest.keyOf(space, null), space, "a", 0, 1)));
+    trial.await(store.raiseBarrier(request));
   }
 
   private void fill() throws ExecutionException, InterruptedException, TimeoutException {

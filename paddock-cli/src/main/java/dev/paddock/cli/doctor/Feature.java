@@ -21,6 +21,7 @@ enum Feature {
   TAGS(
       "~pdk:changes:PREFIX* ~pdk:tag:PREFIX* ~pdk:all:PREFIX*"
           + " ~pdk:{*}:pdk:tag:PREFIX* ~pdk:{*}:pdk:all:PREFIX*"),
+  LOAD_LIMIT("~pdk:limit:{*} &pdk:limit:{*}"),
   SPRING("~pdk:adopted:{*}:PREFIX* &pdk:adopted:{*}:PREFIX* +keys +scan +unlink +exists"),
   LEASES("~pdk:lease:{*} ~pdk:lease:{*}:* &pdk:lease:{*}:* +get +set +incr +hmget +hset"),
   FENCES("~PREFIX* ~pdk:fence:{*}:PREFIX* +get +set +hmget +hset"),
@@ -59,7 +60,7 @@ enum Feature {
     if (chosen.contains(SPRING)) {
       chosen.add(TAGS);
     }
-    if (chosen.contains(TAGS) || chosen.contains(NEAR_CACHE)) {
+    if (chosen.contains(TAGS) || chosen.contains(NEAR_CACHE) || chosen.contains(LOAD_LIMIT)) {
       chosen.add(CACHE);
     }
     if (Collections.disjoint(chosen, List.of(CACHE, LEASES, FENCES, REDLOCK))) {

@@ -79,7 +79,7 @@ final class CacheToolIT {
       ValueView.Report report =
           Json.read(show(server, "42", "--json").out(), ValueView.Report.class);
       assertThat(report.state()).isEqualTo(ValueView.State.FRESH);
-      assertThat(report.bytes()).isEqualTo(104);
+      assertThat(report.bytes()).as("header, marker version and payload").isEqualTo(99 + 18 + 5);
       assertThat(report.payloadBytes()).isEqualTo(5);
 
       posts.expire("42");
@@ -155,6 +155,10 @@ final class CacheToolIT {
       assertThat(posts.getIfPresent("2")).as("outdated by its tag").isNull();
       assertThat(show(server, "2").out())
           .contains("outdated by its tag news", "the load began before it");
+      server.console().command("DEL", "pdk:tag:shop:posts:news");
+      assertThat(show(server, "2").out())
+          .contains("outdated by a lost marker of its tag news")
+          .doesNotContain("1970");
 
       posts.put("3", "three");
       Ran asked = cache("invalidate", "posts", "--all", at[0], at[1]);

@@ -143,14 +143,8 @@ final class Changes {
         blocking,
         () -> invalidations.queueKey(key, true),
         done -> {
-          EntryFactory.Origin now =
-              new EntryFactory.Origin(
-                  gateway.store().earliestMillis(key),
-                  engine.env().nanoTime(),
-                  0,
-                  StoredEntry.NO_EPOCH,
-                  0);
-          StoredEntry entry = cache.entries().create(key, payload, ttl, tags, now);
+          Consumer<StoreCallback<StoredEntry>> entry =
+              cache.entries().forPut(key, payload, ttl, tags);
           flights.detach(key);
           order.submit(
               key,
@@ -167,10 +161,7 @@ final class Changes {
                           new StoreException(
                               "the store failed an earlier write to this key", null, false));
                     } else {
-                      afterReplay(
-                          key,
-                          then,
-                          () -> sendPut(key, entry, ttl.hardMillis(), PUT_RETRIES, () -> {}, then));
+                      afterReplay(key, then, () -> entry.accept(sending(key, ttl, then)));
                     }
                   }));
         });
@@ -190,6 +181,17 @@ final class Changes {
                 then.accept(null, error);
               }
             });
+  }
+
+  private StoreCallback<StoredEntry> sending(
+      StoreKey key, EntryFactory.Ttl ttl, StoreCallback<PutOutcome> then) {
+    return (entry, error) -> {
+      if (entry == null) {
+        then.accept(null, error);
+      } else {
+        sendPut(key, entry, ttl.hardMillis(), PUT_RETRIES, () -> {}, then);
+      }
+    };
   }
 
   private void sendPut(

@@ -19,6 +19,7 @@ import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 import java.util.Map;
@@ -105,7 +106,12 @@ final class EngineInvalidator implements Invalidator {
     BarrierRequest request =
         new BarrierRequest(
             key, space, label(tag), invalidation.marginMillis(), invalidation.markerTtlMillis());
-    return call(key, () -> store.raiseBarrier(request));
+    MarkerStore markers = store.markers();
+    CompletionStage<?> logged =
+        tag == null || markers == null
+            ? CompletableFuture.allOf()
+            : call(BarrierRequest.keyOf(space, null), () -> markers.append(request));
+    return logged.thenCompose(unused -> call(key, () -> store.raiseBarrier(request)));
   }
 
   @Override

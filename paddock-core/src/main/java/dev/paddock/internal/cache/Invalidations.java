@@ -132,18 +132,13 @@ final class Invalidations {
       Consumer<@Nullable StoreException> then) {
     BarrierRequest request = barriers.request(label);
     Runnable dequeue = queue.supersede(new Target(request.key(), true));
-    long sentNanos = gateway.nanoTime();
-    gateway.call(
-        name,
-        "RAISE",
-        request.key(),
-        () -> gateway.store().raiseBarrier(request),
+    barriers.raise(
+        label,
         (@Nullable Long millis, @Nullable StoreException error) -> {
           if (millis == null) {
             then.accept(error);
             return;
           }
-          barriers.tell(label, millis, sentNanos);
           // After the timestamp is known, so that what is kept from now on was checked against it.
           cache.local().raised(label, millis);
           cache.events().tagInvalidated(request.key(), tag);

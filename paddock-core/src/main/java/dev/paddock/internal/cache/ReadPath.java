@@ -310,25 +310,35 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     cache.local().watch();
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.barred == entry);
-    if (verdict == Barriers.Verdict.OUTDATED) {
-      events.outdated(call.storeKey);
-      call.broken = entry;
-      miss(call);
-    } else if (verdict == Barriers.Verdict.UNKNOWN) {
-      policy.learn(
+    if (verdict == Barriers.Verdict.UNKNOWN) {
+      policy.resolve(
           entry,
-          error ->
+          call.startNanos,
+          (resolved, error) ->
               call.execute(
                   () -> {
-                    if (error == null) {
+                    if (resolved == null) {
+                      onRead(call, null, error);
+                    } else if (resolved == Barriers.Verdict.GOOD) {
                       call.barred = entry;
                       again.run();
                     } else {
-                      onRead(call, null, error);
+                      replaceOutdated(call, entry, resolved);
                     }
                   }));
+    } else if (verdict != Barriers.Verdict.GOOD) {
+      replaceOutdated(call, entry, verdict);
     }
     return verdict == Barriers.Verdict.GOOD;
+  }
+
+  private void replaceOutdated(Call<K, V> call, StoredEntry entry, Barriers.Verdict verdict) {
+    if (verdict == Barriers.Verdict.LOST) {
+      events.markerLost(call.storeKey);
+    }
+    events.outdated(call.storeKey);
+    call.broken = entry;
+    miss(call);
   }
 
   /**

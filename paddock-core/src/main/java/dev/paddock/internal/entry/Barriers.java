@@ -9,10 +9,13 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.paddock.CacheEvent;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Events;
+import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.MarkerStore;
+import dev.paddock.spi.MarkerStore.Marker;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -22,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -57,13 +61,15 @@ public final class Barriers {
   public enum Verdict {
     GOOD,
     OUTDATED,
+    /** A marker is gone, and with it any record of an invalidation. */
+    LOST,
     UNKNOWN
   }
 
   /** The label of the barrier for all values. */
   public static final String ALL = "a";
 
-  private static final int KNOWN_MAX = 100_000;
+  static final int KNOWN_MAX = 100_000;
   private static final String TAG = "t";
 
   /** More than two milliseconds of the store's clock, in which barriers are told. */
@@ -73,6 +79,9 @@ public final class Barriers {
   private static final long NEVER_NANOS = Long.MAX_VALUE / 2;
 
   private static final long MIN_RETENTION_MILLIS = 24L * 3600 * 1000;
+
+  /** The longest TTL, because values stored without versions rely on the marker of a clear. */
+  private static final long CLEAR_MILLIS = 3650 * MIN_RETENTION_MILLIS;
 
   /**
    * One barrier as it is known.
@@ -85,6 +94,7 @@ public final class Barriers {
 
   private static final class Known {
     final AtomicReference<@Nullable State> state = new AtomicReference<>();
+    volatile long lastRaise;
   }
 
   private static final class Round {
@@ -92,6 +102,9 @@ public final class Barriers {
     final List<Consumer<@Nullable StoreException>> waiting = new ArrayList<>();
   }
 
+  final MarkerCommands commands;
+  final MarkerVersions versions;
+  private final AtomicLong raises = new AtomicLong();
   private final Environment env;
   private final Gateway gateway;
   private final Events<CacheEvent> events;
@@ -130,13 +143,25 @@ public final class Barriers {
     this.lagNanos = lagNanos;
     this.skewMillis = skewMillis;
     this.retentionMillis = Math.max(MIN_RETENTION_MILLIS, 2 * lifeMillis);
+    this.commands = new MarkerCommands(gateway, cacheName, space, this);
+    this.versions = new MarkerVersions(env, this);
   }
 
   public static String labelOf(String tag) {
     return TAG + tag;
   }
 
-  /** How long a value may be kept at most: a barrier has to outlive those that it outdates. */
+  /** The labels of a value's markers: the cache's, then each tag's. */
+  static List<String> labelsOf(List<String> tags) {
+    List<String> labels = new ArrayList<>(tags.size() + 1);
+    labels.add(ALL);
+    for (String tag : tags) {
+      labels.add(labelOf(tag));
+    }
+    return labels;
+  }
+
+  /** The longest TTL of a value without marker versions, which its markers must outlive. */
   public long retentionMillis() {
     return retentionMillis;
   }
@@ -146,13 +171,72 @@ public final class Barriers {
   }
 
   public BarrierRequest request(String label) {
-    return new BarrierRequest(
-        keyOf(label),
-        space,
-        label,
-        skewMillis,
-        // Longer than any value that was loaded before it, whose load may end later.
-        2 * retentionMillis);
+    // Longer than any value that was loaded before it, whose load may end later.
+    return request(label, Math.max(2 * retentionMillis, label.equals(ALL) ? CLEAR_MILLIS : 0));
+  }
+
+  BarrierRequest request(String label, long ttlMillis) {
+    return new BarrierRequest(keyOf(label), space, label, skewMillis, ttlMillis);
+  }
+
+  /** Invalidates a tag or the cache, and reports the new timestamp. */
+  public void raise(String label, StoreCallback<Long> then) {
+    BarrierRequest request = request(label);
+    knownOf(label).lastRaise = raises.incrementAndGet();
+    if (label.equals(ALL) || !commands.isSupported()) {
+      sendRaise(request, then);
+      return;
+    }
+    commands.append(
+        request,
+        (logged, error) -> {
+          if (logged == null) {
+            then.accept(null, error);
+          } else {
+            sendRaise(request, then);
+          }
+        });
+  }
+
+  private void sendRaise(BarrierRequest request, StoreCallback<Long> then) {
+    long sentNanos = env.nanoTime();
+    gateway.call(
+        cacheName,
+        "RAISE",
+        request.key(),
+        () -> gateway.store().raiseBarrier(request),
+        (@Nullable Long millis, @Nullable StoreException error) -> {
+          versions.forget(request.label());
+          if (millis != null) {
+            tell(request.label(), millis, sentNanos);
+          }
+          then.accept(millis, error);
+        });
+  }
+
+  /** The number of invalidations that this process has started. */
+  long raises() {
+    return raises.get();
+  }
+
+  boolean raisedSince(String label, long count) {
+    return knownOf(label).lastRaise > count;
+  }
+
+  boolean wasRaised(String label) {
+    State state = knownOf(label).state.get();
+    return state != null && state.millis > 0;
+  }
+
+  /** How long before it was read a marker was raised. */
+  long ageMillis(Marker marker) {
+    return marker.nowMillis() + skewMillis - marker.barrierMillis();
+  }
+
+  /** Records a marker from the primary. It does not postpone the next periodic read. */
+  void observe(String label, Marker marker, long sentNanos) {
+    versions.observe(label, marker.version(), marker.logLength(), sentNanos);
+    tell(label, marker.barrierMillis(), sentNanos - NEVER_NANOS);
   }
 
   private Known knownOf(String label) {
@@ -286,17 +370,14 @@ public final class Barriers {
           () -> replies.apply(key),
           (@Nullable ReadReply reply, @Nullable StoreException error) -> {
             if (reply instanceof ReadReply.Found found) {
-              tell(label, found.entry().loadStartMillis(), sentNanos);
+              StoredEntry marker = found.entry();
+              versions.observe(label, MarkerStore.versionOf(marker), marker.seq(), sentNanos);
+              tell(label, marker.loadStartMillis(), sentNanos);
             } else if (reply instanceof ReadReply.Missing) {
+              versions.observe(label, MarkerStore.NO_VERSION, 0, sentNanos);
               tell(label, 0, sentNanos);
             } else if (reply instanceof ReadReply.Unreadable unreadable) {
-              mend(
-                  label,
-                  key,
-                  unreadable.reason(),
-                  sentNanos,
-                  failure,
-                  () -> done(round, left, failure));
+              mend(label, key, unreadable.reason(), failure, () -> done(round, left, failure));
               return;
             } else {
               failure.compareAndSet(
@@ -313,23 +394,17 @@ public final class Barriers {
       String label,
       StoreKey key,
       String reason,
-      long sentNanos,
       AtomicReference<@Nullable StoreException> failure,
       Runnable then) {
     if (events.on()) {
       events.emit(new CacheEvent.Unreadable(cacheName, key.toString(), reason));
     }
-    gateway.call(
-        cacheName,
-        "RAISE",
-        key,
-        () -> gateway.store().raiseBarrier(request(label)),
+    sendRaise(
+        request(label),
         (@Nullable Long millis, @Nullable StoreException error) -> {
           if (millis == null) {
             failure.compareAndSet(
                 null, error != null ? error : new StoreException("no barrier", null, false));
-          } else {
-            tell(label, millis, sentNanos);
           }
           then.run();
         });
@@ -360,7 +435,7 @@ public final class Barriers {
   }
 
   /** Takes where a barrier is, as the answer to a command that was sent then. */
-  public void tell(String label, long millis, long asOfNanos) {
+  private void tell(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
     knownOf(label)
         .state
@@ -382,6 +457,10 @@ public final class Barriers {
     Known by = label.equals(ALL) ? all : known.getIfPresent(label);
     if (by == null) {
       return;
+    }
+    State last = by.state.get();
+    if (last == null || millis > last.millis) {
+      versions.forget(label);
     }
     long now = env.nanoTime();
     by.state.updateAndGet(

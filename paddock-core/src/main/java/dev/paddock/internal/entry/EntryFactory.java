@@ -6,6 +6,7 @@ package dev.paddock.internal.entry;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -13,7 +14,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Builds every entry that a cache stores, whether it was loaded or put. */
@@ -53,8 +56,10 @@ public final class EntryFactory {
     long soft = jittered(Limits.millisRoundedUp(base), config.jitter(), engine.randomUnit());
     Duration window = staleWindow == null ? EntryPolicy.kept(config) : staleWindow;
     long hard = negative ? soft : soft + Limits.millisRoundedUp(window);
-    // An invalidation timestamp must outlive the values that it invalidates.
-    return new Ttl(soft, barriers == null ? hard : Math.min(hard, barriers.retentionMillis()));
+    // Without marker versions, a timestamp must outlive the values that it invalidates.
+    return new Ttl(
+        soft,
+        barriers == null || usesMarkers() ? hard : Math.min(hard, barriers.retentionMillis()));
   }
 
   /**
@@ -109,5 +114,63 @@ public final class EntryFactory {
         schemaVersion,
         tags,
         payload.bytes);
+  }
+
+  /** Whether values record the versions of their markers, so that a load needs a snapshot. */
+  public boolean usesMarkers() {
+    return barriers != null && barriers.commands.isSupported();
+  }
+
+  /** Reads or creates the markers of the cache and of the tags that a load is likely to have. */
+  public void snapshot(Set<String> tags, StoreCallback<MarkerSnapshot> then) {
+    snapshot(List.copyOf(tags), 0, false, then);
+  }
+
+  private void snapshot(
+      List<String> tags, long ttlMillis, boolean put, StoreCallback<MarkerSnapshot> then) {
+    Barriers markers = Objects.requireNonNull(barriers);
+    long usualMillis =
+        config.timeToLive().plus(EntryPolicy.kept(config)).plus(config.maxLoadTime()).toMillis();
+    long keepMillis = Math.max(usualMillis, ttlMillis) + MarkerSnapshot.MARGIN_MILLIS;
+    markers.commands.keep(
+        Barriers.labelsOf(tags),
+        keepMillis,
+        put,
+        (replies, error) ->
+            then.accept(
+                replies == null
+                    ? null
+                    : new MarkerSnapshot(engine.env(), markers, keepMillis, replies),
+                error));
+  }
+
+  /**
+   * Starts the entry of a put, at the time of the call.
+   *
+   * @return completes the entry when the put is about to be sent, which may take a round trip
+   */
+  public Consumer<StoreCallback<StoredEntry>> forPut(
+      StoreKey key, EntryCoder.Payload payload, Ttl ttl, List<String> tags) {
+    long startMillis = engine.gateway().store().earliestMillis(key);
+    long callNanos = engine.env().nanoTime();
+    long raises = barriers == null ? 0 : barriers.raises();
+    StoredEntry entry =
+        create(
+            key,
+            payload,
+            ttl,
+            tags,
+            new Origin(startMillis, callNanos, 0, StoredEntry.NO_EPOCH, 0));
+    if (!usesMarkers()) {
+      return then -> then.accept(entry, null);
+    }
+    return then ->
+        snapshot(
+            tags,
+            ttl.hardMillis(),
+            true,
+            (markers, error) ->
+                then.accept(
+                    markers == null ? null : markers.sealPut(entry, callNanos, raises), error));
   }
 }

@@ -8,15 +8,14 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CallOptions;
-import dev.paddock.StoreException;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.store.PendingInvalidations;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a stored entry is usable: by schema version, tag invalidations and age. */
@@ -68,7 +67,7 @@ public final class EntryPolicy<V> {
    * Checks an entry against tag invalidations, and those that the replay queue had to drop.
    *
    * @param sinceNanos when the call began
-   * @param checked whether the invalidation timestamps were just read for this call and entry
+   * @param checked whether {@link #resolve} has accepted the entry for this call
    */
   public Barriers.Verdict verdict(
       StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {
@@ -83,18 +82,39 @@ public final class EntryPolicy<V> {
     if (checked) {
       return barriers.isOutdated(entry) ? Barriers.Verdict.OUTDATED : Barriers.Verdict.GOOD;
     }
-    return barriers.judge(entry, sinceNanos);
+    Barriers.Verdict verdict = barriers.judge(entry, sinceNanos);
+    return verdict == Barriers.Verdict.GOOD ? barriers.versions.judge(entry) : verdict;
   }
 
-  /** Reads the invalidation timestamps that an unknown verdict lacks. */
-  public void learn(StoredEntry entry, Consumer<@Nullable StoreException> then) {
+  /** Reads the markers of an entry whose verdict is unknown, and reports a definite one. */
+  public void resolve(StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
     pending.replayTags(
         entry.tags(),
         error -> {
           if (error == null) {
-            requireNonNull(barriers).learn(entry.tags(), then);
+            readMarkers(entry, sinceNanos, then);
           } else {
-            then.accept(error);
+            then.accept(null, error);
+          }
+        });
+  }
+
+  private void readMarkers(
+      StoredEntry entry, long sinceNanos, StoreCallback<Barriers.Verdict> then) {
+    Barriers known = requireNonNull(barriers);
+    if (known.commands.isSupported() && known.judge(entry, sinceNanos) == Barriers.Verdict.GOOD) {
+      known.versions.confirm(entry, then);
+      return;
+    }
+    known.learn(
+        entry.tags(),
+        error -> {
+          if (error != null) {
+            then.accept(null, error);
+          } else if (known.isOutdated(entry)) {
+            then.accept(Barriers.Verdict.OUTDATED, null);
+          } else {
+            known.versions.confirm(entry, then);
           }
         });
   }
@@ -129,7 +149,9 @@ public final class EntryPolicy<V> {
 
   /** The stale value for a loader to look at; null if it can't be used. */
   public @Nullable V decodeStale(StoreKey key, long sinceNanos, StoredEntry entry) {
-    if (entry.negative() || !isGood(key, entry, sinceNanos, true)) {
+    if (entry.negative()
+        || !isGood(key, entry, sinceNanos, true)
+        || (barriers != null && barriers.versions.judge(entry) != Barriers.Verdict.GOOD)) {
       return null;
     }
     try {
@@ -140,8 +162,15 @@ public final class EntryPolicy<V> {
     }
   }
 
-  /** Whether callers that came while a value was loaded may share it, as far as barriers go. */
-  public boolean mayShare(List<String> tags, long loadStartMillis) {
-    return barriers == null || (!pending.hasTag(tags) && barriers.mayShare(tags, loadStartMillis));
+  /** Whether tag invalidations allow callers that arrived during a load to share its value. */
+  public boolean mayShare(
+      @Nullable MarkerSnapshot markers, List<String> tags, long loadStartMillis) {
+    if (barriers == null) {
+      return true;
+    }
+    return !pending.hasTag(tags)
+        && (markers != null
+            ? markers.mayShare(tags, loadStartMillis)
+            : barriers.mayShare(tags, loadStartMillis));
   }
 }

@@ -188,4 +188,9 @@ public final class LocalState<K, V> implements ChangeListener {
     outageValues.clear();
     failures.clear();
   }
+
+  @Override
+  public void unconfirmed(String label) {
+    missed();
+  }
 }

@@ -106,4 +106,14 @@ final class SpaceWatch implements ChangeListener {
       near.clear();
     }
   }
+
+  @Override
+  public void unconfirmed(String label) {
+    if (barriers != null) {
+      barriers.versions.forget(label);
+    }
+    if (near != null) {
+      near.raised(label);
+    }
+  }
 }

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
 import dev.paddock.spi.ExtendOutcome;
@@ -51,8 +52,25 @@ final class FillWriter {
    * @param owned whether there is a lease to release if the value is not stored
    * @param then receives the first outcome, or null if the store failed
    */
-  void fill(FillRequest request, boolean owned, Consumer<@Nullable FillOutcome> then) {
-    fill(request, owned, then, FILL_RETRIES);
+  void fill(
+      FillRequest request,
+      @Nullable MarkerSnapshot markers,
+      boolean owned,
+      Consumer<@Nullable FillOutcome> then) {
+    if (markers == null) {
+      fill(request, owned, then, FILL_RETRIES);
+      return;
+    }
+    long ttl = request.ttlMillis();
+    markers.seal(
+        request.entry(),
+        ttl,
+        entry ->
+            fill(
+                new FillRequest(request.key(), request.owner(), entry, ttl),
+                owned,
+                then,
+                FILL_RETRIES));
   }
 
   private void fill(

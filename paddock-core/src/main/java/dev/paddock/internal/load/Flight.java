@@ -895,6 +895,7 @@ public final class Flight<K, V> {
       awaitProof(held);
       table.writer.fill(
           fill,
+          requests.markers,
           !degradedLease,
           outcome ->
               serial.execute(
@@ -902,13 +903,17 @@ public final class Flight<K, V> {
                     if (outcome == null || outcome == FillOutcome.REFUSED) {
                       load.keepForOutage();
                     }
-                    settle(load, FillWriter.isProof(outcome) && load.mayShare(fill));
+                    settle(
+                        load, FillWriter.isProof(outcome) && load.mayShare(fill, requests.markers));
                   }));
     } else if (held != null && !callers.late().isEmpty() && !load.run().isSkipped()) {
       // An invalidation frees the lease, so still owning it is as good a proof as a stored fill.
       awaitProof(held);
       table.writer.confirmAndRelease(
-          key, held, owned -> serial.execute(() -> settle(load, owned && load.mayShare(null))));
+          key,
+          held,
+          owned ->
+              serial.execute(() -> settle(load, owned && load.mayShare(null, requests.markers))));
     } else {
       dropLease(0);
       if (callers.isEmpty() && background != null && state == State.LOADING) {

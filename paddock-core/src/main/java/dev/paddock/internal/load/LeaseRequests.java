@@ -7,6 +7,8 @@ package dev.paddock.internal.load;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
@@ -15,7 +17,9 @@ import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +40,9 @@ final class LeaseRequests<K, V> {
 
   /** Stays the same until it is granted or in doubt: the polls of one wait are one acquisition. */
   @Nullable String owner;
+
+  /** The markers as of the last grant; null if the cache uses none. */
+  volatile @Nullable MarkerSnapshot markers;
 
   private long sentNanos;
   private long leaseMillis;
@@ -106,7 +113,13 @@ final class LeaseRequests<K, V> {
           if (error != null && error.mayHaveHappened() && !engine.isClosed()) {
             table.writer.release(key, asking, 0);
           }
-          then.accept(reply);
+          if (reply != null
+              && (reply.granted() || reply.status() == AcquireReply.Status.DEGRADED)
+              && table.cache.entries().usesMarkers()) {
+            readMarkers(calls, request, reply, then);
+          } else {
+            then.accept(reply);
+          }
         },
         late -> {
           // Granted after the timeout: it would block the key for a whole lease.
@@ -114,6 +127,31 @@ final class LeaseRequests<K, V> {
             table.writer.release(key, asking, 0);
           }
         });
+  }
+
+  /** Without its markers a value could not be read back, so failing here counts as an outage. */
+  private void readMarkers(
+      List<Call<K, V>> calls,
+      AcquireRequest request,
+      AcquireReply grant,
+      Consumer<@Nullable AcquireReply> then) {
+    Set<String> tags = new LinkedHashSet<>();
+    if (!calls.isEmpty()) {
+      tags.addAll(calls.get(0).options.tags());
+    }
+    StoredEntry replaced = grant.entry() != null ? grant.entry() : request.seen();
+    if (replaced != null && !replaced.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
+      tags.addAll(replaced.tags());
+    }
+    StoreCallback<MarkerSnapshot> done =
+        (snapshot, error) -> {
+          markers = snapshot;
+          if (snapshot == null && !engine.isClosed()) {
+            table.writer.release(key, request.owner(), 0);
+          }
+          then.accept(snapshot == null ? null : grant);
+        };
+    table.cache.entries().snapshot(tags, done);
   }
 
   /** Whether the request expired while it was queued on a healthy connection. */

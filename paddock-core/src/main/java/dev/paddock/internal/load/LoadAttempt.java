@@ -11,6 +11,7 @@ import dev.paddock.Loader;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.entry.LoadedValue;
+import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -201,10 +202,10 @@ final class LoadAttempt<K, V> {
   }
 
   /** Whether tag invalidations allow callers that arrived during the load to share it. */
-  boolean mayShare(@Nullable FillRequest fill) {
+  boolean mayShare(@Nullable FillRequest fill, @Nullable MarkerSnapshot markers) {
     return fill == null
-        ? cache.policy().mayShare(tags(), startMillis)
-        : cache.policy().mayShare(fill.entry().tags(), fill.entry().loadStartMillis());
+        ? cache.policy().mayShare(markers, tags(), startMillis)
+        : cache.policy().mayShare(markers, fill.entry().tags(), fill.entry().loadStartMillis());
   }
 
   private boolean isCacheable() {

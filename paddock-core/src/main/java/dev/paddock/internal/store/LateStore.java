@@ -16,6 +16,7 @@ import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.PermitListener;
 import dev.paddock.spi.PermitReply;
 import dev.paddock.spi.PermitRequest;
@@ -212,5 +213,11 @@ public final class LateStore implements FillStore {
   public CompletionStage<Void> probe(StoreKey key) {
     FillStore store = opening.opened();
     return store == null ? FillStore.super.probe(key) : store.probe(key);
+  }
+
+  @Override
+  public @Nullable MarkerStore markers() {
+    FillStore store = opening.opened();
+    return store == null ? null : store.markers();
   }
 }

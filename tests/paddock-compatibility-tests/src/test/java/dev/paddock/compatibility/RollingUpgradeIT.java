@@ -8,6 +8,10 @@ import static dev.paddock.compatibility.Application.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.paddock.Codecs;
+import dev.paddock.Paddock;
+import dev.paddock.redis.lettuce.LettuceRedis;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -102,6 +106,21 @@ final class RollingUpgradeIT {
     assertThat(first.getIfPresent(key)).isEqualTo("first");
     second.invalidateTag(key);
     await().atMost(TIMEOUT).until(() -> first.getIfPresent(key) == null);
+  }
+
+  @Test
+  void lostMarker_revivesNothingInThisVersion() {
+    first.get(key, "first");
+    second.invalidateTag(key);
+    deployment.redis.console().command("DEL", "pdk:tag:texts:" + key);
+    try (Paddock restarted =
+        Paddock.newBuilder()
+            .store(LettuceRedis.connect(deployment.redis.uri()))
+            .commandTimeout(TIMEOUT)
+            .build()) {
+      var texts = restarted.cache("texts", Codecs.string()).tagLag(Duration.ZERO).build();
+      assertThat(texts.getIfPresent(key)).isNull();
+    }
   }
 
   @Test

@@ -1,0 +1,160 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.store.Gateway;
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.MarkerStore;
+import dev.paddock.spi.MarkerStore.Marker;
+import dev.paddock.spi.MarkerStore.TagLog;
+import dev.paddock.spi.StoreKey;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Sends one cache's {@link MarkerStore} commands and records what their replies reveal. */
+final class MarkerCommands {
+  /** A marker, and when the command that returned it was sent. */
+  record Reply(Marker marker, long sentNanos) {}
+
+  private final Gateway gateway;
+  private final String cache;
+  private final byte[] space;
+  private final Barriers barriers;
+  private final SharedCommands<Reply> markers = new SharedCommands<>();
+  private final SharedCommands<TagLog> logs = new SharedCommands<>();
+
+  MarkerCommands(Gateway gateway, String cache, byte[] space, Barriers barriers) {
+    this.gateway = gateway;
+    this.cache = cache;
+    this.space = space;
+    this.barriers = barriers;
+  }
+
+  boolean isSupported() {
+    return gateway.store().markers() != null;
+  }
+
+  private MarkerStore store() {
+    return requireNonNull(gateway.store().markers());
+  }
+
+  /** Reads markers from the primary. */
+  void read(Collection<String> labels, StoreCallback<Map<String, Reply>> then) {
+    forEach(
+        labels,
+        (label, one) ->
+            markers.send(
+                "read " + label,
+                done ->
+                    send(
+                        "READ_MARKER",
+                        label,
+                        false,
+                        () -> store().read(barriers.keyOf(label)),
+                        done),
+                one),
+        then);
+  }
+
+  /**
+   * Makes markers exist for at least {@code ttlMillis}.
+   *
+   * @param force whether to ignore an open circuit breaker, as explicit writes do
+   */
+  void keep(
+      Collection<String> labels,
+      long ttlMillis,
+      boolean force,
+      StoreCallback<Map<String, Reply>> then) {
+    forEach(
+        labels,
+        (label, one) -> {
+          BarrierRequest request = barriers.request(label, ttlMillis);
+          markers.send(
+              ttlMillis + " " + force + " " + label,
+              done -> send("KEEP_MARKER", label, force, () -> store().keep(request), done),
+              one);
+        },
+        then);
+  }
+
+  void append(BarrierRequest request, StoreCallback<Reply> then) {
+    send("RAISE", Barriers.ALL, true, () -> store().append(request), then);
+  }
+
+  void readLog(long from, StoreCallback<TagLog> then) {
+    logs.send(
+        Long.toString(from),
+        done ->
+            gateway.ask(
+                cache,
+                "READ_TAG_LOG",
+                barriers.keyOf(Barriers.ALL),
+                () -> store().readLog(space, from),
+                done,
+                null),
+        then);
+  }
+
+  private void send(
+      String operation,
+      String label,
+      boolean force,
+      Supplier<CompletionStage<Marker>> command,
+      StoreCallback<Reply> then) {
+    StoreKey key = barriers.keyOf(label);
+    long sentNanos = gateway.nanoTime();
+    StoreCallback<Marker> answer =
+        (marker, error) -> {
+          if (marker != null) {
+            barriers.observe(label, marker, sentNanos);
+          }
+          then.accept(marker == null ? null : new Reply(marker, sentNanos), error);
+        };
+    if (force) {
+      gateway.call(cache, operation, key, command, answer);
+    } else {
+      gateway.ask(cache, operation, key, command, answer, null);
+    }
+  }
+
+  private static void forEach(
+      Collection<String> labels,
+      BiConsumer<String, StoreCallback<Reply>> command,
+      StoreCallback<Map<String, Reply>> then) {
+    if (labels.isEmpty()) {
+      then.accept(Map.of(), null);
+      return;
+    }
+    Map<String, Reply> replies = new ConcurrentHashMap<>();
+    AtomicReference<@Nullable StoreException> failure = new AtomicReference<>();
+    AtomicInteger left = new AtomicInteger(labels.size());
+    for (String label : labels) {
+      command.accept(
+          label,
+          (reply, error) -> {
+            if (reply == null) {
+              failure.set(error);
+            } else {
+              replies.put(label, reply);
+            }
+            if (left.decrementAndGet() == 0) {
+              then.accept(failure.get() == null ? replies : null, failure.get());
+            }
+          });
+    }
+  }
+}

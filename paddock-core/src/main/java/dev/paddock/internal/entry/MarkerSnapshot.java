@@ -1,0 +1,177 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.entry.MarkerCommands.Reply;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.MarkerStore.Marker;
+import dev.paddock.spi.MarkerStore.TagLog;
+import dev.paddock.spi.StoredEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The markers of one value, read before it is loaded or put.
+ *
+ * <p>A loader names its tags later, when their markers may have been raised and lost already. The
+ * cache's log of tag invalidations tells that apart from a tag that was never invalidated.
+ */
+public final class MarkerSnapshot {
+  /** How much longer than a value its markers live, to cover the write and its retries. */
+  static final long MARGIN_MILLIS = 60_000;
+
+  private final Environment env;
+  private final Barriers barriers;
+  private final long keepMillis;
+  private final long takenNanos;
+  private final Map<String, Reply> before;
+  private final Map<String, Reply> verified;
+  private volatile boolean failed;
+
+  MarkerSnapshot(Environment env, Barriers barriers, long keepMillis, Map<String, Reply> before) {
+    this.env = env;
+    this.barriers = barriers;
+    this.keepMillis = keepMillis;
+    this.takenNanos = env.nanoTime();
+    this.before = before;
+    this.verified = new ConcurrentHashMap<>(before);
+  }
+
+  /**
+   * Adds the marker versions to a loaded entry, and makes the markers outlive it. An entry that
+   * can't be shown to be valid gets a load start of 0, which every reader treats as invalidated.
+   */
+  public void seal(StoredEntry entry, long ttlMillis, Consumer<StoredEntry> then) {
+    Consumer<Boolean> finish =
+        valid -> {
+          failed = !valid;
+          then.accept(
+              valid
+                  ? versioned(entry, startOf(entry.tags(), entry.loadStartMillis()))
+                  : entry.withLoadStart(0));
+        };
+    long neededMillis = ttlMillis + MARGIN_MILLIS;
+    List<String> labels = Barriers.labelsOf(entry.tags());
+    labels.removeIf(label -> lasts(label, neededMillis));
+    barriers.commands.keep(
+        labels,
+        Math.max(keepMillis, neededMillis),
+        false,
+        (replies, error) -> {
+          if (replies == null) {
+            finish.accept(false);
+          } else {
+            verify(replies, finish);
+          }
+        });
+  }
+
+  private boolean lasts(String label, long millis) {
+    Reply reply = before.get(label);
+    return reply != null
+        && reply.marker().ttlMillis() - (env.nanoTime() - reply.sentNanos()) / 1_000_000 >= millis;
+  }
+
+  private void verify(Map<String, Reply> replies, Consumer<Boolean> then) {
+    List<String> doubtful = new ArrayList<>();
+    replies.forEach(
+        (label, reply) -> {
+          // A version from before the load stays, so that readers notice if it has changed.
+          if (verified.putIfAbsent(label, reply) == null && !predatesLoad(label, reply.marker())) {
+            doubtful.add(label);
+          }
+        });
+    if (doubtful.isEmpty()) {
+      then.accept(true);
+      return;
+    }
+    Marker cache = marker(Barriers.ALL);
+    barriers.commands.readLog(
+        cache.logLength(),
+        (log, error) ->
+            then.accept(
+                log != null
+                    && log.version() == cache.version()
+                    && doubtful.stream().noneMatch(label -> isInvalidated(label, log))));
+  }
+
+  private boolean predatesLoad(String label, Marker marker) {
+    MarkerVersions.Seen seen = barriers.versions.of(label);
+    return seen.version() == marker.version() && seen.sinceNanos() - takenNanos < 0;
+  }
+
+  private boolean isInvalidated(String label, TagLog log) {
+    // A raised marker's timestamp covers all earlier invalidations, so it can do without the log.
+    return (log.complete() || marker(label).barrierMillis() == 0) && log.mayContain(label);
+  }
+
+  /**
+   * Adds the marker versions to an entry that is put. It counts as newer than their timestamps,
+   * unless one of them was raised after the call.
+   *
+   * @param raises {@link Barriers#raises()} at the call
+   */
+  StoredEntry sealPut(StoredEntry entry, long callNanos, long raises) {
+    long start = entry.loadStartMillis();
+    for (Map.Entry<String, Reply> each : before.entrySet()) {
+      Marker marker = each.getValue().marker();
+      long queuedMillis = (each.getValue().sentNanos() - callNanos) / 1_000_000;
+      if (barriers.raisedSince(each.getKey(), raises)
+          || (marker.barrierMillis() >= entry.loadStartMillis()
+              && barriers.ageMillis(marker) <= queuedMillis)) {
+        return versioned(entry, entry.loadStartMillis());
+      }
+      start = Math.max(start, marker.barrierMillis() + 1);
+    }
+    return versioned(entry, start);
+  }
+
+  /** A load is newer than the timestamps read before it, although those are set ahead. */
+  private long startOf(List<String> tags, long loadStartMillis) {
+    long start = loadStartMillis;
+    for (String label : Barriers.labelsOf(tags)) {
+      Reply reply = before.get(label);
+      // Another invalidation in the same millisecond would get the same timestamp.
+      if (reply != null && barriers.ageMillis(reply.marker()) > 0) {
+        start = Math.max(start, reply.marker().barrierMillis() + 1);
+      }
+    }
+    return start;
+  }
+
+  private StoredEntry versioned(StoredEntry entry, long startMillis) {
+    List<Long> versions = new ArrayList<>();
+    for (String label : Barriers.labelsOf(entry.tags())) {
+      versions.add(marker(label).version());
+    }
+    return entry.withLoadStart(startMillis).withMarkerVersions(versions);
+  }
+
+  private Marker marker(String label) {
+    return requireNonNull(verified.get(label)).marker();
+  }
+
+  /** Whether callers that arrived during the load may share its value. */
+  boolean mayShare(List<String> tags, long loadStartMillis) {
+    if (failed || !barriers.mayShare(tags, startOf(tags, loadStartMillis))) {
+      return false;
+    }
+    for (String label : Barriers.labelsOf(tags)) {
+      boolean unchanged =
+          verified.containsKey(label)
+              ? barriers.versions.of(label).version() == marker(label).version()
+              : barriers.versions.of(Barriers.ALL).logLength() == marker(Barriers.ALL).logLength();
+      if (!unchanged) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,155 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import static dev.paddock.spi.MarkerStore.NO_VERSION;
+import static java.util.Objects.requireNonNull;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.entry.Barriers.Verdict;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.MarkerStore.Marker;
+import dev.paddock.spi.MarkerStore.TagLog;
+import dev.paddock.spi.StoredEntry;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects values whose markers were lost, by the last version this process saw of each marker.
+ * {@link Barriers} refreshes the versions together with the timestamps.
+ *
+ * <p>Versions are unordered, so a mismatch may also mean that this process or a replica is behind.
+ * Only the primary can reject a value.
+ */
+final class MarkerVersions {
+  /**
+   * What was last seen of a marker.
+   *
+   * @param sentNanos when the command was sent that returned it
+   * @param sinceNanos when this process first saw this version
+   */
+  record Seen(long version, long logLength, long sentNanos, long sinceNanos) {}
+
+  private static final Seen NOTHING = new Seen(NO_VERSION, 0, 0, 0);
+
+  private final Environment env;
+  private final Barriers barriers;
+  private final AtomicReference<@Nullable Seen> all = new AtomicReference<>();
+  private final Cache<String, Seen> tags =
+      Caffeine.newBuilder().maximumSize(Barriers.KNOWN_MAX).executor(Runnable::run).build();
+
+  /** The whole log; read only for tagged values that were stored without versions. */
+  private volatile @Nullable TagLog wholeLog;
+
+  MarkerVersions(Environment env, Barriers barriers) {
+    this.env = env;
+    this.barriers = barriers;
+  }
+
+  Seen of(String label) {
+    Seen seen = label.equals(Barriers.ALL) ? all.get() : tags.getIfPresent(label);
+    return seen == null ? NOTHING : seen;
+  }
+
+  void observe(String label, long version, long logLength, long sentNanos) {
+    Seen seen = new Seen(version, logLength, sentNanos, env.nanoTime());
+    if (label.equals(Barriers.ALL)) {
+      all.updateAndGet(before -> before == null ? seen : latest(before, seen));
+    } else {
+      tags.asMap().merge(label, seen, MarkerVersions::latest);
+    }
+  }
+
+  private static Seen latest(Seen before, Seen seen) {
+    if (before.sentNanos - seen.sentNanos > 0) {
+      return before;
+    }
+    return before.version == seen.version
+        ? new Seen(seen.version, seen.logLength, seen.sentNanos, before.sinceNanos)
+        : seen;
+  }
+
+  /** Makes the next value that depends on a marker check it with the primary. */
+  void forget(String label) {
+    observe(label, NO_VERSION, of(label).logLength, env.nanoTime());
+  }
+
+  /** Checks an entry without a command. */
+  Verdict judge(StoredEntry entry) {
+    List<Long> versions = entry.markerVersions();
+    if (versions.isEmpty()) {
+      return judgeUnversioned(entry);
+    }
+    for (int i = 0; i < versions.size(); i++) {
+      String label = i == 0 ? Barriers.ALL : Barriers.labelOf(entry.tags().get(i - 1));
+      if (of(label).version != versions.get(i)) {
+        return Verdict.UNKNOWN;
+      }
+    }
+    return Verdict.GOOD;
+  }
+
+  /** Without versions, a loss shows only as a tag that is in the log but has no timestamp. */
+  private Verdict judgeUnversioned(StoredEntry entry) {
+    Seen cache = of(Barriers.ALL);
+    if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {
+      return Verdict.GOOD;
+    }
+    TagLog log = wholeLog;
+    return log == null || log.version() != cache.version || log.length() < cache.logLength
+        ? Verdict.UNKNOWN
+        : judgeByLog(entry, log);
+  }
+
+  private Verdict judgeByLog(StoredEntry entry, TagLog log) {
+    for (String tag : entry.tags()) {
+      String label = Barriers.labelOf(tag);
+      if (!barriers.wasRaised(label) && log.mayContain(label)) {
+        return Verdict.LOST;
+      }
+    }
+    return Verdict.GOOD;
+  }
+
+  /** Checks an entry, with the primary if necessary. The verdict is never unknown. */
+  void confirm(StoredEntry entry, StoreCallback<Verdict> then) {
+    Verdict verdict = judge(entry);
+    if (verdict != Verdict.UNKNOWN) {
+      then.accept(verdict, null);
+    } else if (!barriers.commands.isSupported()) {
+      then.accept(Verdict.LOST, null);
+    } else if (entry.markerVersions().isEmpty()) {
+      long sentNanos = env.nanoTime();
+      barriers.commands.readLog(
+          0,
+          (log, error) -> {
+            if (log != null) {
+              wholeLog = log;
+              observe(Barriers.ALL, log.version(), log.length(), sentNanos);
+            }
+            then.accept(log == null ? null : judgeByLog(entry, log), error);
+          });
+    } else {
+      barriers.commands.read(
+          Barriers.labelsOf(entry.tags()),
+          (replies, error) -> then.accept(replies == null ? null : compare(entry, replies), error));
+    }
+  }
+
+  private static Verdict compare(StoredEntry entry, Map<String, MarkerCommands.Reply> replies) {
+    List<String> labels = Barriers.labelsOf(entry.tags());
+    for (int i = 0; i < labels.size(); i++) {
+      Marker marker = requireNonNull(replies.get(labels.get(i))).marker();
+      if (marker.version() != entry.markerVersions().get(i)) {
+        return marker.barrierMillis() == 0 ? Verdict.LOST : Verdict.OUTDATED;
+      }
+    }
+    return Verdict.GOOD;
+  }
+}

@@ -1,0 +1,68 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.StoreCallback;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/**
+ * Coalesces identical commands. Callers that arrive while one is in flight share the next, so every
+ * reply is newer than the calls it answers.
+ */
+final class SharedCommands<T> {
+  private final ReentrantLock lock = new ReentrantLock();
+
+  /** Has an entry for each command in flight. */
+  private final Map<String, List<StoreCallback<T>>> waiting = new HashMap<>();
+
+  void send(String id, Consumer<StoreCallback<T>> command, StoreCallback<T> then) {
+    lock.lock();
+    try {
+      List<StoreCallback<T>> next = waiting.putIfAbsent(id, new ArrayList<>());
+      if (next != null) {
+        next.add(then);
+        return;
+      }
+    } finally {
+      lock.unlock();
+    }
+    run(id, command, List.of(then));
+  }
+
+  private void run(String id, Consumer<StoreCallback<T>> command, List<StoreCallback<T>> callers) {
+    command.accept(
+        (reply, error) -> {
+          List<StoreCallback<T>> next = takeWaiting(id, error == null);
+          if (error == null && !next.isEmpty()) {
+            run(id, command, next);
+          }
+          callers.forEach(caller -> caller.accept(reply, error));
+          if (error != null) {
+            // Otherwise they would wait for a second timeout.
+            next.forEach(caller -> caller.accept(null, error));
+          }
+        });
+  }
+
+  private List<StoreCallback<T>> takeWaiting(String id, boolean sendAgain) {
+    lock.lock();
+    try {
+      List<StoreCallback<T>> next = requireNonNull(waiting.remove(id));
+      if (sendAgain && !next.isEmpty()) {
+        waiting.put(id, new ArrayList<>());
+      }
+      return next;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

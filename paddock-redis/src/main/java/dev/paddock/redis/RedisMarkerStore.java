@@ -1,0 +1,121 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.MarkerStore;
+import dev.paddock.spi.StoreKey;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+
+/** The marker operations of a {@link RedisFillStore}, one script call each. */
+final class RedisMarkerStore implements MarkerStore {
+  static final ScriptText KEEP = script("KEEP_MARKER");
+  static final ScriptText READ = script("READ_MARKER");
+
+  private static final byte[] NOTHING = {};
+  private static final int LOG_ENTRY = 8;
+
+  private final ScriptCaller scripts;
+  private final BooleanSupplier closed;
+
+  RedisMarkerStore(ScriptCaller scripts, BooleanSupplier closed) {
+    this.scripts = scripts;
+    this.closed = closed;
+  }
+
+  /** Reads the scripts from the class path, so that a client's I/O thread does not have to. */
+  static void load() {}
+
+  private static ScriptText script(String name) {
+    return ScriptText.withRules(List.of("common"), List.of("rules", "marker_rules"), name);
+  }
+
+  @Override
+  public CompletionStage<Marker> read(StoreKey key) {
+    return call(READ, "READ_MARKER", key, Replies::marker, NOTHING);
+  }
+
+  @Override
+  public CompletionStage<Marker> keep(BarrierRequest request) {
+    return keep(request.key(), request, NOTHING);
+  }
+
+  private CompletionStage<Marker> keep(StoreKey key, BarrierRequest request, byte[] logEntry) {
+    return call(
+        KEEP,
+        "KEEP_MARKER",
+        key,
+        Replies::marker,
+        ScriptArguments.millis(request.aheadMillis()),
+        ScriptArguments.millis(request.ttlMillis()),
+        logEntry);
+  }
+
+  @Override
+  public CompletionStage<Marker> append(BarrierRequest request) {
+    byte[] entry = HexFormat.of().toHexDigits(TagLog.hash(request.label())).getBytes(ISO_8859_1);
+    return keep(BarrierRequest.keyOf(request.space(), null), request, entry);
+  }
+
+  @Override
+  public CompletionStage<TagLog> readLog(byte[] space, long from) {
+    ScriptArguments.atLeast(0, from, "from");
+    return call(
+        READ,
+        "READ_MARKER",
+        BarrierRequest.keyOf(space, null),
+        (status, rest) ->
+            log(Replies.marker(status, rest), from, new String(rest.remainder(), ISO_8859_1)),
+        Digits.decimal(from, 10));
+  }
+
+  private static TagLog log(Marker marker, long from, String entries) {
+    // A log that was lost is short, or padded with zero bytes by the next append.
+    boolean complete =
+        entries.length() == (marker.logLength() - from) * LOG_ENTRY
+            && entries.chars().allMatch(HexFormat::isHexDigit);
+    Set<Integer> hashes = new HashSet<>();
+    for (int at = 0; complete && at < entries.length(); at += LOG_ENTRY) {
+      hashes.add(HexFormat.fromHexDigits(entries, at, at + LOG_ENTRY));
+    }
+    return new TagLog(marker.version(), marker.logLength(), complete, hashes);
+  }
+
+  /** The marker's key with the hash tag of its slot, in front if stray braces would hide it. */
+  private static byte[] logKey(byte[] marker) {
+    byte[] inFront = ValueForm.NATIVE.leaseKey(marker);
+    String name = new String(inFront, ISO_8859_1);
+    String hashTag = name.substring(name.indexOf('{'), name.indexOf('}') + 1);
+    byte[] behind = (new String(marker, ISO_8859_1) + hashTag).getBytes(ISO_8859_1);
+    return SlotTags.slot(behind) == SlotTags.slot(marker) ? behind : inFront;
+  }
+
+  private <T> CompletionStage<T> call(
+      ScriptText script,
+      String operation,
+      StoreKey key,
+      Replies.Decoder<T> decoder,
+      byte[]... args) {
+    if (closed.getAsBoolean()) {
+      return CompletableFuture.failedFuture(Failures.closed(operation, key));
+    }
+    byte[][] keys = {key.bytes(), logKey(key.bytes())};
+    return scripts.call(
+        script,
+        operation,
+        key,
+        keys,
+        args,
+        (reply, clock) -> Replies.decode(reply, clock, decoder));
+  }
+}
