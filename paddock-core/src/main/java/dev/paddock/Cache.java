@@ -441,7 +441,7 @@ public interface Cache<K, V> {
   CompletableFuture<@Nullable Void> invalidateAllAsync(Collection<? extends K> keys);
 
   /**
-   * Invalidates all values that have a tag, however many, by one command: a barrier that values are
+   * Invalidates all values that have a tag, however many, by raising a barrier that values are
    * checked against when they are read. Values whose loads began before it count as missing from
    * then on, those of loads in flight too. In this process that holds when the method returns;
    * elsewhere after {@link CacheBuilder#tagLag} at most, and for values of a near cache after its
