@@ -137,6 +137,9 @@ final class Changes {
       EntryFactory.Ttl ttl,
       List<String> tags,
       boolean blocking) {
+    if (blocking && cache.policy().pending().hasTag(tags) && !engine.isClosed()) {
+      awaitTagReplay(tags);
+    }
     return start(
         "store",
         key,
@@ -165,6 +168,27 @@ final class Changes {
                     }
                   }));
         });
+  }
+
+  /**
+   * Keeps a queued tag invalidation or clear from hiding a later put. An asynchronous put accepts
+   * that miss, because waiting would let the caller's next tag invalidation overtake it.
+   */
+  private void awaitTagReplay(List<String> tags) {
+    CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    // Registered so that closing ends the wait.
+    long id = ids.incrementAndGet();
+    pending.put(id, ended);
+    cache.policy().pending().replayTags(tags, error -> ended.complete(null));
+    try {
+      ended.get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException closed) {
+      // The put reports that the cache is closed.
+    } finally {
+      pending.remove(id);
+    }
   }
 
   /** Keeps a queued invalidation from removing the value of a later put. */

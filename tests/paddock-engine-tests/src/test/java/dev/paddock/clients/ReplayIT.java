@@ -71,6 +71,21 @@ final class ReplayIT extends ClientSuite {
   }
 
   @Test
+  void putAfterRecovery_survivesAQueuedClear() {
+    requireReplicas(server, 1);
+    try {
+      assertThatThrownBy(observer::clear).isInstanceOf(StoreException.class);
+    } finally {
+      requireReplicas(server, 0);
+    }
+    // Waits out a background attempt that Redis may just have refused.
+    observer.lookup("missing");
+    observer.put("put", "new");
+    assertThat(observer.getIfPresent("put")).isEqualTo("new");
+    assertThat(observer.getIfPresent("tagged")).isNull();
+  }
+
+  @Test
   @Tag("full")
   void frozenClusterShard_doesNotHoldUpTheOthers() {
     RedisClusterProcess cluster = closing(RedisClusterProcess.start());
