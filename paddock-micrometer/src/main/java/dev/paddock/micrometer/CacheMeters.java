@@ -81,6 +81,10 @@ final class CacheMeters {
   private final Counter invalidatedSoft;
   private final Counter invalidatedTag;
   private final Counter cleared;
+  private final Counter markersLost;
+  private final Counter queued;
+  private final Counter replayed;
+  private final Counter overflowed;
   private final Map<String, Counter> failures;
   private final Map<String, Counter> unknowns;
 
@@ -89,7 +93,7 @@ final class CacheMeters {
     Meters meters = all.with("cache", cache);
 
     String read = "paddock.read";
-    String aboutRead = "Answers to reads of callers, by what they got";
+    String aboutRead = "Cache reads, by result";
     hits = meters.counter(read, aboutRead, "result", "hit");
     negativeHits = meters.counter(read, aboutRead, "result", "negative");
     nearHits = meters.counter(read, aboutRead, "result", "near");
@@ -117,37 +121,37 @@ final class CacheMeters {
     leaseHeld = meters.timer("paddock.fill.lease.held", "How long fill leases were held");
     leaseMargin =
         meters.timer(
-            "paddock.fill.lease.margin",
-            "How long fill leases would have been valid yet at their end; 0 if not any more");
+            "paddock.fill.lease.margin", "Validity remaining when fill leases ended; 0 if expired");
     leaseUse =
         meters.summary(
             "paddock.fill.lease.use",
-            "How long fill leases were held, as a part of their length; above 1 by renewal",
+            "Hold time of fill leases as a fraction of their duration; above 1 if renewed",
             "ratio",
             PARTS);
     leaseTooShort =
         meters.counter(
-            "paddock.fill.lease.too.short", "Told when too many fill leases had to be renewed");
+            "paddock.fill.lease.too.short", "Warnings that too many fill leases needed renewal");
 
     String started = "paddock.load.started";
-    String aboutStarted = "Loads begun, under a lease of their own or not";
+    String aboutStarted = "Loads started, with or without a lease";
     loadsLeased = meters.counter(started, aboutStarted, "leased", "true");
     loadsUnleased = meters.counter(started, aboutStarted, "leased", "false");
-    meters.gauge("paddock.load.active", "Loads under way in this process", loadsActive);
+    meters.gauge("paddock.load.active", "Loads in progress in this process", loadsActive);
     loads =
         Meters.perValue(
             LoadEnd.class,
             end -> meters.timer("paddock.load", "Loads, by how they ended", "end", end));
-    loadsRefused = meters.counter("paddock.load.refused", "Loads not begun: as many ran as may");
+    loadsRefused = meters.counter("paddock.load.refused", "Loads rejected by a concurrency limit");
     String duplicate = "paddock.load.duplicate";
-    String aboutDuplicate = "Loads known to have run beside another of the same key";
+    String aboutDuplicate = "Loads known to have overlapped another load of the same key";
     duplicatesLate = meters.counter(duplicate, aboutDuplicate, "reason", "late");
     duplicatesSuperseded = meters.counter(duplicate, aboutDuplicate, "reason", "superseded");
     refreshTooEarly =
-        meters.counter("paddock.refresh.too.early", "Told when early refreshes come far too early");
+        meters.counter(
+            "paddock.refresh.too.early", "Warnings that early refreshes start far too early");
 
     String fill = "paddock.fill";
-    String aboutFill = "Loaded values offered to the store, by what became of them";
+    String aboutFill = "Attempts to store a loaded value, by outcome";
     fills =
         Meters.perValue(
             FillOutcome.class, outcome -> meters.counter(fill, aboutFill, "outcome", outcome));
@@ -159,16 +163,13 @@ final class CacheMeters {
             WaitEnd.class,
             end ->
                 meters.timer(
-                    "paddock.wait", "Waits of callers for the load of another", "end", end));
+                    "paddock.wait", "Time spent waiting for another caller's load", "end", end));
     degraded =
         Meters.perValue(
             Degraded.How.class,
             how ->
                 meters.counter(
-                    "paddock.degraded",
-                    "Callers whom neither waiting nor loading helped, by what they got",
-                    "how",
-                    how));
+                    "paddock.degraded", "Calls that got a degraded result, by kind", "how", how));
 
     String invalidation = "paddock.invalidation";
     String aboutInvalidation =
@@ -178,6 +179,13 @@ final class CacheMeters {
     invalidatedSoft = meters.counter(invalidation, aboutInvalidation, "kind", "soft");
     invalidatedTag = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
     cleared = meters.counter(invalidation, aboutInvalidation, "kind", "all");
+    markersLost =
+        meters.counter("paddock.marker.lost", "Misses caused by a lost tag or cache marker");
+    String replay = "paddock.invalidation.replay";
+    String aboutReplay = "Failed invalidations, by what became of them";
+    queued = meters.counter(replay, aboutReplay, "outcome", "queued");
+    replayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
+    overflowed = meters.counter(replay, aboutReplay, "outcome", "overflow");
     String failed = "paddock.store.failed";
     String aboutFailed = "Commands that failed, or had no answer in time (unknown)";
     Meters surelyFailed = meters.with("outcome", "failed");
@@ -292,6 +300,14 @@ final class CacheMeters {
           .increment();
     } else if (event instanceof CacheEvent.RefreshTooEarly) {
       refreshTooEarly.increment();
+    } else if (event instanceof CacheEvent.MarkerLost) {
+      markersLost.increment();
+    } else if (event instanceof CacheEvent.InvalidationQueued) {
+      queued.increment();
+    } else if (event instanceof CacheEvent.InvalidationReplayed) {
+      replayed.increment();
+    } else if (event instanceof CacheEvent.InvalidationOverflow) {
+      overflowed.increment();
     }
   }
 }

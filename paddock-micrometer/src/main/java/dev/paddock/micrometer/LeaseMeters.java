@@ -42,8 +42,7 @@ final class LeaseMeters {
                     "paddock.lease.held", "How long leases were held", "outcome", outcome));
     margin =
         meters.timer(
-            "paddock.lease.margin",
-            "How long leases would have been valid yet when given back; 0 if not any more");
+            "paddock.lease.margin", "Validity remaining when leases were released; 0 if expired");
     extended = meters.counter("paddock.lease.extended", "Extensions of leases");
     lost =
         Meters.perValue(
@@ -61,7 +60,7 @@ final class LeaseMeters {
     unknowns =
         Meters.perName(OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
     String cleaned = "paddock.lease.cleaned.up";
-    String aboutCleaned = "Releases repeated behind an unknown outcome, by what there was";
+    String aboutCleaned = "Releases retried after an unknown outcome, by result";
     cleanedReleased = meters.counter(cleaned, aboutCleaned, "outcome", "released");
     cleanedNothing = meters.counter(cleaned, aboutCleaned, "outcome", "nothing");
     cleanedUnknown = meters.counter(cleaned, aboutCleaned, "outcome", "unknown");

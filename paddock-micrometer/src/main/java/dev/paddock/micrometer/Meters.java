@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -99,6 +101,23 @@ final class Meters {
         .description(description)
         .tags(tags)
         .strongReference(true)
+        .register(registry);
+  }
+
+  void gauge(String name, String description, @Nullable String unit, DoubleSupplier value) {
+    Gauge.builder(name, value::getAsDouble)
+        .description(description)
+        .baseUnit(unit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  /** Registers a counter that is kept elsewhere. */
+  void total(String name, String description, DoubleSupplier value) {
+    // The observed object is held weakly, so it is one that lives as long as the meter.
+    FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
+        .description(description)
+        .tags(tags)
         .register(registry);
   }
 

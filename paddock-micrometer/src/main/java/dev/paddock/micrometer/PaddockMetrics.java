@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheEvent;
 import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseListener;
+import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private final MeterRegistry registry;
   private final Tags tags;
   private final Meters meters;
+  private final StateMeters state;
   private final @Nullable String cacheManager;
   private final @Nullable Function<? super String, String> leaseTag;
   private final ConcurrentHashMap<String, CacheMeters> caches = new ConcurrentHashMap<>();
@@ -60,10 +63,11 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     registry = builder.registry;
     tags = builder.tags;
     meters = new Meters(registry, tags, builder.histograms);
+    state = new StateMeters(meters);
     cacheManager = builder.springNames ? builder.managerOrUsual() : null;
     leaseTag = builder.leaseTag;
-    meters.gauge("paddock.breaker.open", "Breakers that are open, one for each shard", open);
-    opened = meters.counter("paddock.breaker.opened", "How often a breaker opened");
+    meters.gauge("paddock.breaker.open", "Open circuit breakers; each shard has one", open);
+    opened = meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
     builder.caches.forEach(this::of);
   }
 
@@ -87,6 +91,29 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     return new Builder(registry);
   }
 
+  /**
+   * Adds gauges of queued invalidations and load limits, also for caches that are built later.
+   *
+   * @param paddock a Paddock that has this listener
+   */
+  public void monitor(Paddock paddock) {
+    monitor(paddock, cache -> 0);
+  }
+
+  /**
+   * As {@link #monitor(Paddock)}, for an integration that has replay queues of its own.
+   *
+   * @param paddock a Paddock that has this listener
+   * @param queued returns the size of the integration's queue for a cache name
+   */
+  public void monitor(Paddock paddock, ToIntFunction<String> queued) {
+    state.add(requireNonNull(paddock, "paddock"), requireNonNull(queued, "queued"));
+  }
+
+  Meters meters() {
+    return meters;
+  }
+
   @Override
   public void onEvent(CacheEvent event) {
     if (event instanceof CacheEvent.BreakerChanged changed) {
@@ -100,6 +127,9 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
       return;
     }
     of(event.cache()).count(event);
+    if (!(event instanceof CacheEvent.Hit || event instanceof CacheEvent.NearHit)) {
+      state.onEvent(event.cache());
+    }
   }
 
   @Override

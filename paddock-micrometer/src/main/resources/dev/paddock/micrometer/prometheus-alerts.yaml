@@ -95,3 +95,17 @@ groups:
           severity: warning
         annotations:
           summary: "Leases are lost while their holders still work under them"
+
+      - alert: PaddockReplayOverflow
+        expr: sum by (job, cache) (increase(paddock_invalidation_replay_total{outcome="overflow"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The replay queue of cache {{ $labels.cache }} overflowed"
+
+      - alert: PaddockOutboxLagging
+        expr: max by (job, outbox) (paddock_outbox_age_seconds) > 30
+        labels:
+          severity: warning
+        annotations:
+          summary: "Outbox {{ $labels.outbox }} has undelivered invalidations"

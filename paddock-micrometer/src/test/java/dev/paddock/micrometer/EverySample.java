@@ -8,11 +8,14 @@ import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.Degraded;
 import dev.paddock.CacheEvent.LoadEnd;
 import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.Codecs;
 import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.StoreException;
+import dev.paddock.jdbc.OutboxState;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
+import dev.paddock.testkit.InMemoryPaddock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +41,10 @@ final class EverySample {
     all.add(new CacheEvent.StaleServed(c, KEY, TIME));
     all.add(new CacheEvent.Unreadable(c, KEY, "foreign bytes"));
     all.add(new CacheEvent.Outdated(c, KEY));
+    all.add(new CacheEvent.MarkerLost(c, KEY));
+    all.add(new CacheEvent.InvalidationQueued(c, KEY));
+    all.add(new CacheEvent.InvalidationReplayed(c, KEY));
+    all.add(new CacheEvent.InvalidationOverflow(c, KEY, true));
     all.add(new CacheEvent.LeaseGranted(c, KEY, 1, 1, false));
     all.add(new CacheEvent.LeaseGranted(c, KEY, 1, 2, false));
     all.add(new CacheEvent.LeaseGranted(c, KEY, 1, 3, true));
@@ -96,6 +103,16 @@ final class EverySample {
     all.add(new LeaseEvent.CleanedUp(name, "owner", false));
     all.add(new LeaseEvent.CleanedUp(name, "owner", null));
     return all;
+  }
+
+  /** Registers the meters that read state, and sends all events. */
+  static void monitorAndSendTo(PaddockMetrics metrics) {
+    try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
+      metrics.monitor(fleet.paddock(), cache -> 6);
+      fleet.paddock().cache("posts", Codecs.string()).loadLimit("database", 16).build();
+      OutboxMetrics.monitor(metrics, "shop", () -> new OutboxState(2, TIME, 3, 4, 5, true));
+      sendTo(metrics);
+    }
   }
 
   /** Sends all of them. */

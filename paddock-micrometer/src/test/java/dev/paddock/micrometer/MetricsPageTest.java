@@ -75,11 +75,11 @@ final class MetricsPageTest {
   }
 
   private static Map<String, Map<String, Set<String>>> registered() {
-    Set<String> open = Set.of("cache", "name", "cache.manager");
+    Set<String> open = Set.of("cache", "name", "cache.manager", "limit", "outbox");
     Map<String, Map<String, Set<String>>> all = new TreeMap<>();
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     try {
-      EverySample.sendTo(PaddockMetrics.newBuilder(registry).histograms(false).build());
+      EverySample.monitorAndSendTo(PaddockMetrics.newBuilder(registry).histograms(false).build());
       for (Meter meter : registry.getMeters()) {
         Map<String, Set<String>> tags =
             all.computeIfAbsent(meter.getId().getName(), name -> new TreeMap<>());
@@ -102,6 +102,7 @@ final class MetricsPageTest {
     PaddockMetrics metrics = PaddockMetrics.of(registry);
     Paddock paddock = Paddock.newBuilder().store(uri).listener(metrics).build();
     LeaseLock lock = LeaseLock.newBuilder().store(uri).listener(metrics).build();
+    metrics.monitor(paddock);
     lock.close();
     paddock.close();
     PaddockMetrics.newBuilder(registry)

@@ -103,6 +103,10 @@ final class PaddockMetricsTest {
             "StaleServed [cache.gets result=hit, paddock.read result=stale, paddock.stale.age]",
             "Unreadable [paddock.unreadable]",
             "Outdated [paddock.outdated]",
+            "MarkerLost [paddock.marker.lost]",
+            "InvalidationQueued [paddock.invalidation.replay outcome=queued]",
+            "InvalidationReplayed [paddock.invalidation.replay outcome=replayed]",
+            "InvalidationOverflow [paddock.invalidation.replay outcome=overflow]",
             "LeaseGranted [paddock.fill.lease outcome=granted]",
             "LeaseGranted [paddock.fill.lease outcome=granted_again]",
             "LeaseGranted [paddock.fill.lease outcome=degraded]",
@@ -211,6 +215,23 @@ final class PaddockMetricsTest {
     assertThat(registry.get("paddock.fill.lease.use").summary().totalAmount()).isEqualTo(2.25);
     assertThat(timer("paddock.lease.margin").totalTime(TimeUnit.MILLISECONDS)).isZero();
     assertThat(timer("paddock.lease.margin").count()).isEqualTo(4);
+  }
+
+  @Test
+  void monitoredState_isPublished() {
+    EverySample.monitorAndSendTo(PaddockMetrics.of(registry));
+    assertThat(List.of("outbox.backlog", "outbox.age", "invalidation.pending", "limit.permits"))
+        .extracting(name -> registry.get("paddock." + name).gauge().value())
+        .containsExactly(2.0, 0.04, 6.0, 16.0);
+    assertThat(List.of("delivered", "repeated", "failed"))
+        .extracting(
+            outcome ->
+                registry
+                    .get("paddock.outbox.delivery")
+                    .tag("outcome", outcome)
+                    .functionCounter()
+                    .count())
+        .containsExactly(3.0, 4.0, 5.0);
   }
 
   @Test

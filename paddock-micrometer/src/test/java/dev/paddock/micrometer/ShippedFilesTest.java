@@ -49,7 +49,7 @@ final class ShippedFilesTest {
 
   @BeforeEach
   void scrape() {
-    EverySample.sendTo(PaddockMetrics.of(registry));
+    EverySample.monitorAndSendTo(PaddockMetrics.of(registry));
     for (String line : registry.scrape().lines().toList()) {
       Matcher sample = SAMPLE.matcher(line);
       if (!line.startsWith("#") && sample.matches()) {
