@@ -47,6 +47,10 @@
     </dependency>
     <dependency>
       <groupId>dev.paddock</groupId>
+      <artifactId>paddock-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.paddock</groupId>
       <artifactId>paddock-redis-lettuce</artifactId>
     </dependency>
     <dependency>
@@ -96,6 +100,11 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-sql</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -31,7 +31,7 @@ public final class PaddockHealthBoot3AutoConfiguration {
   @ConditionalOnMissingBean(name = "paddockHealthIndicator")
   HealthIndicator paddockHealthIndicator(ConfigurableListableBeanFactory beans) {
     return () -> {
-      PaddockHealth health = PaddockHealth.of(Protection.engines(beans));
+      PaddockHealth health = PaddockHealth.of(beans);
       return Health.status(health.status()).withDetails(health.details()).build();
     };
   }

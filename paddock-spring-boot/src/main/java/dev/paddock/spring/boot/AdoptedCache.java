@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.util.PatternMatchUtils;
@@ -33,6 +35,7 @@ final class AdoptedCache {
   private final AdoptedCodec codec = new AdoptedCodec();
   private final dev.paddock.Cache<Object, Object> engine;
   private final byte[] space;
+  private final AdoptedReplay replay;
 
   /** By the key's text in events. A key has several if it was evicted during a load. */
   private final Map<String, Set<Claim>> running = new ConcurrentHashMap<>();
@@ -45,7 +48,8 @@ final class AdoptedCache {
       String label,
       Paddock paddock,
       AdoptedOptions options,
-      List<PaddockListener> listeners) {
+      List<PaddockListener> listeners,
+      Executor cleaners) {
     this.name = name;
     this.paddock = paddock;
     this.hasMaxWait = options.hasMaxWait();
@@ -54,6 +58,11 @@ final class AdoptedCache {
     CacheBuilder<Object, Object> builder = paddock.cache(label, codec);
     options.apply(builder);
     this.engine = builder.keyFormat(codec).build();
+    this.replay = new AdoptedReplay(this, cleaners);
+  }
+
+  AdoptedReplay replay() {
+    return replay;
   }
 
   String name() {
@@ -147,13 +156,14 @@ final class AdoptedCache {
 
   /** Reports a read to listeners and meters, because reads bypass the engine. */
   void onRead(byte[] key, boolean hit) {
+    emit(key, hit ? (cache, text) -> new CacheEvent.Hit(cache, text, false) : CacheEvent.Miss::new);
+  }
+
+  void emit(byte[] key, BiFunction<String, String, CacheEvent> factory) {
     if (listeners.isEmpty()) {
       return;
     }
-    CacheEvent event =
-        hit
-            ? new CacheEvent.Hit(engine.name(), text(key), false)
-            : new CacheEvent.Miss(engine.name(), text(key));
+    CacheEvent event = factory.apply(engine.name(), text(key));
     for (PaddockListener listener : listeners) {
       try {
         listener.onEvent(event);

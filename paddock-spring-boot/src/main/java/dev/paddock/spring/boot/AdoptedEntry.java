@@ -6,9 +6,9 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.CacheConfiguration;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
+import dev.paddock.TooManyLoadsException;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import java.nio.ByteBuffer;
@@ -19,6 +19,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,8 +65,13 @@ final class AdoptedEntry implements ProtectedEntry {
   }
 
   @Override
-  public CacheConfiguration<?, ?> configuration() {
-    return miss.cache().engine().configuration();
+  public dev.paddock.Cache<?, ?> engine() {
+    return miss.cache().engine();
+  }
+
+  @Override
+  public Executor scope() {
+    return requireNonNull(claim).scope();
   }
 
   @Override
@@ -183,7 +189,8 @@ final class AdoptedEntry implements ProtectedEntry {
       return failed;
     }
     boolean configured =
-        (failure instanceof FillTimeoutException && (impatient || miss.cache().hasMaxWait()))
+        (failure instanceof TooManyLoadsException && configuration().loadLimit() != null)
+            || (failure instanceof FillTimeoutException && (impatient || miss.cache().hasMaxWait()))
             || (failure instanceof LoadFailedException && !configuration().coolDown().isZero());
     return configured ? (RuntimeException) failure : new UnstoredResult(null);
   }

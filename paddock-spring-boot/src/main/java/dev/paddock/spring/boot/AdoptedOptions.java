@@ -13,7 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties that apply to adopted caches: those about loading, and none about stored values.
+ * The properties that apply to adopted caches: those about loading and replay, and none about
+ * stored values.
  */
 final class AdoptedOptions {
   static final Set<String> NAMES =
@@ -25,7 +26,11 @@ final class AdoptedOptions {
           "lease-cap",
           "renewal",
           "max-load-time",
-          "cool-down");
+          "cool-down",
+          "load-limit",
+          "max-queued-loads",
+          "max-queued-invalidations",
+          "return-when-queued");
 
   private static final Duration MAX_LOAD_TIME = Duration.ofSeconds(30);
 

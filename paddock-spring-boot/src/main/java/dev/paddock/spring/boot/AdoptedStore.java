@@ -33,6 +33,7 @@ final class AdoptedStore {
 
   private final ThreadPoolExecutor cleaners = Workers.pool("paddock-clear-", 4, 10_000);
   private final Paddock paddock;
+  private final AdoptedOutbox outbox = new AdoptedOutbox(this);
   private volatile boolean closed;
 
   AdoptedStore(
@@ -56,6 +57,16 @@ final class AdoptedStore {
       paddock.close();
       throw e;
     }
+    SpringMeters.monitor(listeners, paddock, this::queued);
+  }
+
+  private int queued(String label) {
+    AdoptedCache cache = byLabel.get(label);
+    return cache == null ? 0 : cache.replay().size();
+  }
+
+  AdoptedOutbox outbox() {
+    return outbox;
   }
 
   Paddock paddock() {
@@ -90,7 +101,7 @@ final class AdoptedStore {
     }
     try {
       String label = PaddockCacheManager.engineName(name);
-      AdoptedCache cache = new AdoptedCache(name, label, paddock, options, listeners);
+      AdoptedCache cache = new AdoptedCache(name, label, paddock, options, listeners, cleaners);
       byLabel.put(label, cache);
       return Optional.of(cache);
     } catch (RuntimeException e) {
@@ -115,6 +126,7 @@ final class AdoptedStore {
 
   void close() {
     closed = true;
+    caches().forEach(cache -> cache.replay().close());
     cleaners.shutdown();
     paddock.close();
   }

@@ -4,17 +4,18 @@
  */
 package dev.paddock.spring.boot;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
+import dev.paddock.TooManyLoadsException;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -25,7 +26,6 @@ import org.springframework.cache.Cache.ValueRetrievalException;
 import org.springframework.cache.support.SimpleValueWrapper;
 import org.springframework.data.redis.cache.CacheStatisticsCollector;
 import org.springframework.data.redis.cache.RedisCacheWriter;
-import org.springframework.data.redis.util.ByteUtils;
 
 /**
  * Intercepts the application's {@link RedisCacheWriter}. Reads pass through, the write that ends a
@@ -39,17 +39,16 @@ import org.springframework.data.redis.util.ByteUtils;
 final class AdoptedWriter implements MethodInterceptor {
   static final String DEFAULT_WRITER =
       "org.springframework.data.redis.cache.DefaultRedisCacheWriter";
-  private static final byte[] INDIRECT = "pdk:adopted:signal:".getBytes(UTF_8);
 
   private final RedisCacheWriter target;
   private final AdoptedStore store;
   private final boolean direct;
   private final boolean asynchronous;
   private final CacheStatisticsCollector statistics;
-  private final RedisCacheWriter uncounted;
+  private final AdoptedWrites writes;
   private final AdoptedEvictions evictions;
 
-  AdoptedWriter(RedisCacheWriter target, AdoptedStore store) {
+  AdoptedWriter(RedisCacheWriter target, AdoptedStore store, Object owner) {
     this.target = target;
     this.store = store;
     boolean standard = target.getClass().getName().equals(DEFAULT_WRITER);
@@ -59,9 +58,10 @@ final class AdoptedWriter implements MethodInterceptor {
         Fields.read(target, "statistics") instanceof CacheStatisticsCollector own
             ? own
             : CacheStatisticsCollector.none();
-    this.uncounted =
+    RedisCacheWriter uncounted =
         standard ? target.withStatisticsCollector(CacheStatisticsCollector.none()) : target;
-    this.evictions = new AdoptedEvictions(uncounted, store, direct);
+    this.evictions = new AdoptedEvictions(uncounted, store, direct, owner);
+    this.writes = new AdoptedWrites(target, store.outbox(), evictions, statistics);
   }
 
   RedisCacheWriter proxy() {
@@ -92,13 +92,12 @@ final class AdoptedWriter implements MethodInterceptor {
     return direct;
   }
 
-  /** Returns the engine's key, or key pattern, for one of the application's. */
   byte[] engineKey(byte[] key) {
-    return direct ? key : ByteUtils.concat(INDIRECT, key);
+    return evictions.engineKey(key);
   }
 
   byte @Nullable [] readAgain(String name, byte[] key) {
-    return uncounted.get(name, key);
+    return evictions.read(name, key);
   }
 
   @Override
@@ -110,7 +109,11 @@ final class AdoptedWriter implements MethodInterceptor {
     }
     AdoptedCache cache = store.cache(name);
     if (cache == null) {
-      return call.proceed();
+      boolean skipped =
+          WriteIntent.current() == WriteIntent.RECORD
+              && args.length == 2
+              && call.getMethod().getReturnType().isPrimitive();
+      return skipped ? AdoptedWrites.nothing(call) : call.proceed();
     }
     switch (call.getMethod().getName()) {
       case "get" -> {
@@ -127,58 +130,85 @@ final class AdoptedWriter implements MethodInterceptor {
         return retrieve(cache, key, call);
       }
       case "put" -> {
-        if (args.length == 4
-            && args[2] instanceof byte[] value
-            && fills(cache, key, value, (Duration) args[3])) {
-          return null;
+        if (args.length == 4 && args[2] instanceof byte[] value) {
+          Duration ttl = (Duration) args[3];
+          return fills(cache, key, value, ttl) ? null : writes.put(cache, key, value, ttl, call);
         }
       }
-      case "evict", "evictIfPresent", "remove" ->
-          evictions.revoke(cache, engineKey(key), call.getMethod());
-      case "clear", "clean", "invalidate" -> {
-        if (direct && asynchronous && call.getMethod().getReturnType() == void.class) {
-          evictions.revokeAllAsync(cache, key, () -> target.clear(name, key));
-          return null;
+      case "putIfAbsent" -> {
+        if (!cache.replay().repair(key, evictions)) {
+          // The old value must not be the answer, so the caller gets the error of deleting it.
+          evictions.deleteNow(cache, KeyRange.key(key));
         }
-        evictions.revokeAll(cache, engineKey(key));
+      }
+      case "evict", "evictIfPresent", "remove" -> {
+        return writes.evict(cache, KeyRange.key(key), call);
+      }
+      case "clear", "clean", "invalidate" -> {
+        return writes.evict(cache, KeyRange.pattern(key), call);
       }
       default -> {}
     }
     return call.proceed();
   }
 
+  private static @Nullable WriterRead observer(AdoptedCache cache) {
+    WriterRead read = WriterRead.current();
+    if (read != null) {
+      read.onAsked(cache);
+    }
+    return read;
+  }
+
   private byte @Nullable [] get(AdoptedCache cache, byte[] key, MethodInvocation call)
       throws Throwable {
-    WriterRead read = WriterRead.current();
+    WriterRead read = observer(cache);
     byte[] value = read == null ? null : read.onRead(key);
     if (value == null) {
-      value = (byte[]) call.proceed();
-      onReply(read, cache, key, value);
+      boolean trusted = cache.replay().repair(key, evictions);
+      return onReply(read, cache, key, (byte[]) call.proceed(), trusted);
     }
     return value;
   }
 
-  private CompletableFuture<?> retrieve(AdoptedCache cache, byte[] key, MethodInvocation call)
-      throws Throwable {
-    WriterRead read = WriterRead.current();
+  private CompletableFuture<?> retrieve(AdoptedCache cache, byte[] key, MethodInvocation call) {
+    WriterRead read = observer(cache);
     byte[] replayed = read == null ? null : read.onRead(key);
     if (replayed != null) {
       return CompletableFuture.completedFuture(replayed);
     }
-    return ((CompletableFuture<?>) requireNonNull(call.proceed()))
-        .thenApply(
-            value -> {
-              onReply(read, cache, key, (byte[]) value);
-              return value;
-            });
+    if (!cache.replay().affects(key)) {
+      return proceedAsync(call).thenApply(value -> onReply(read, cache, key, (byte[]) value, true));
+    }
+    // A custom writer may depend on the caller's thread.
+    Executor executor = direct || Workers.onEventLoop() ? store.cleaners() : Runnable::run;
+    return CompletableFuture.supplyAsync(() -> cache.replay().repair(key, evictions), executor)
+        .thenCompose(
+            trusted ->
+                proceedAsync(call)
+                    .thenApply(value -> onReply(read, cache, key, (byte[]) value, trusted)));
   }
 
-  private void onReply(
-      @Nullable WriterRead read, AdoptedCache cache, byte[] key, byte @Nullable [] value) {
-    cache.onRead(key, value != null);
-    if (read != null) {
+  private static CompletableFuture<?> proceedAsync(MethodInvocation call) {
+    try {
+      return (CompletableFuture<?>) requireNonNull(call.proceed());
+    } catch (Throwable e) {
+      throw SharedLoad.unchecked(e);
+    }
+  }
+
+  /** An untrusted value is a miss that bypasses the engine, which would find the same value. */
+  private byte @Nullable [] onReply(
+      @Nullable WriterRead read,
+      AdoptedCache cache,
+      byte[] key,
+      byte @Nullable [] value,
+      boolean trusted) {
+    cache.onRead(key, trusted && value != null);
+    if (trusted && read != null) {
       read.onReply(new WriterRead.Reply(this, cache, key, value));
     }
+    return trusted ? value : null;
   }
 
   /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
@@ -188,9 +218,10 @@ final class AdoptedWriter implements MethodInterceptor {
       Supplier<byte[]> loader,
       @Nullable Duration ttl,
       boolean timeToIdle) {
+    observer(cache);
+    boolean trusted = cache.replay().repair(key, evictions);
     byte[] found = timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-    cache.onRead(key, found != null);
-    if (found != null) {
+    if (onReply(null, cache, key, found, trusted) != null) {
       return found;
     }
     AdoptedEntry entry =
@@ -214,8 +245,8 @@ final class AdoptedWriter implements MethodInterceptor {
               }
             });
     try {
-      return (byte[]) load.get(loader::get);
-    } catch (FillTimeoutException | LoadFailedException e) {
+      return (byte[]) (trusted ? load.get(loader::get) : load.getUncached(loader::get));
+    } catch (FillTimeoutException | LoadFailedException | TooManyLoadsException e) {
       // A lenient error handler would answer any other exception by running the method.
       throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);
     }

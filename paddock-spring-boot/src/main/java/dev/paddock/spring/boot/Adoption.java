@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -34,6 +35,7 @@ final class Adoption implements AutoCloseable {
   private final Map<Cache, Boolean> inspected = weakMap();
   private final Map<Class<?>, String> refusals = new ConcurrentHashMap<>();
   private volatile boolean closed;
+  private Consumer<AdoptedStore> onOpened = store -> {};
 
   Adoption(PaddockProperties properties, Function<RedisConnectionFactory, AdoptedStore> opener) {
     this.properties = properties;
@@ -73,7 +75,7 @@ final class Adoption implements AutoCloseable {
       }
       RedisCacheWriter proxy = proxies.get(writer);
       if (proxy == null) {
-        proxy = new AdoptedWriter(writer, store(writer)).proxy();
+        proxy = new AdoptedWriter(writer, store(writer), found.owner()).proxy();
         proxies.put(writer, proxy);
       }
       if (found.field().getType().isInstance(proxy)) {
@@ -108,6 +110,12 @@ final class Adoption implements AutoCloseable {
             "more than " + MAX_FACTORIES + " connection factories are in use");
       }
       store = opener.apply(factory);
+      try {
+        onOpened.accept(store);
+      } catch (RuntimeException e) {
+        store.close();
+        throw e;
+      }
       stores.put(factory, store);
     }
     return store;
@@ -116,6 +124,17 @@ final class Adoption implements AutoCloseable {
   /** Returns why a writer could not be adopted, or null. */
   @Nullable String refusal(RedisCacheWriter writer) {
     return refusals.get(writer.getClass());
+  }
+
+  /** Runs an action for each store, including those that are opened later. */
+  void forEveryStore(Consumer<AdoptedStore> action) {
+    lock.lock();
+    try {
+      onOpened = action;
+      stores.values().forEach(action);
+    } finally {
+      lock.unlock();
+    }
   }
 
   List<AdoptedStore> stores() {

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot;
 
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
+import dev.paddock.LoadLimit;
 import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import java.time.Duration;
@@ -157,6 +158,16 @@ final class CacheOptions {
               (b, value) -> b.maxQueuedLoads(value),
               c -> c.maxQueuedLoads()),
           new Option<>(
+              "max-queued-invalidations",
+              CacheSettings::getMaxQueuedInvalidations,
+              (b, value) -> b.maxQueuedInvalidations(value),
+              c -> c.maxQueuedInvalidations()),
+          new Option<>(
+              "return-when-queued",
+              CacheSettings::getReturnWhenQueued,
+              (b, value) -> b.returnWhenQueued(value),
+              c -> c.returnWhenQueued()),
+          new Option<>(
               "key-prefix",
               CacheSettings::getKeyPrefix,
               (b, value) -> b.keyPrefix(value),
@@ -181,6 +192,7 @@ final class CacheOptions {
    */
   static void apply(
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
+    applyLoadLimit(cache, properties, builder);
     CacheSettings own = properties.getCaches().get(cache);
     for (Option<?> option : ALL) {
       option.apply(cache, own, properties.getDefaults(), builder);
@@ -193,6 +205,9 @@ final class CacheOptions {
       PaddockProperties properties,
       CacheBuilder<Object, Object> builder,
       Set<String> names) {
+    if (names.contains("load-limit")) {
+      applyLoadLimit(cache, properties, builder);
+    }
     for (Option<?> option : ALL) {
       if (names.contains(option.name)) {
         option.apply(cache, properties.getCaches().get(cache), properties.getDefaults(), builder);
@@ -214,7 +229,19 @@ final class CacheOptions {
         settings.put(option.name, value);
       }
     }
+    LoadLimit limit = configuration.loadLimit();
+    if (limit != null) {
+      settings.put("load-limit", limit.name());
+    }
     return settings;
+  }
+
+  private static void applyLoadLimit(
+      String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
+    LoadLimit limit = LoadLimitSettings.forCache(cache, properties);
+    if (limit != null) {
+      builder.loadLimit(limit);
+    }
   }
 
   private static String otherwise(CacheConfiguration<?, ?> configuration) {

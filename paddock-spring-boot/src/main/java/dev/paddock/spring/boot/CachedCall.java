@@ -6,15 +6,18 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.TooManyLoadsException;
 import dev.paddock.spring.boot.ProtectingCacheInterceptor.Operation;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
@@ -41,6 +44,7 @@ final class CachedCall implements CacheOperationInvoker {
   private @Nullable CallerContext context;
   private boolean hasNativeCache;
   private volatile boolean takenOver;
+  private volatile @Nullable TooManyLoadsException refusal;
 
   CachedCall(
       ProtectingCacheInterceptor interceptor,
@@ -55,6 +59,24 @@ final class CachedCall implements CacheOperationInvoker {
 
   void add(Operation operation) {
     operations.add(operation);
+  }
+
+  List<Operation> operations() {
+    return operations;
+  }
+
+  /** Compares names and arguments, because nested proxies see different Method objects. */
+  boolean isCallOf(MethodInvocation invocation) {
+    return invocation.getMethod().getName().equals(method.getName())
+        && Arrays.equals(invocation.getArguments(), args)
+        && !operations.isEmpty()
+        && invocation.getThis() != null
+        && Fields.unproxied(operations.get(0).getTarget())
+            == Fields.unproxied(invocation.getThis());
+  }
+
+  Method method() {
+    return method;
   }
 
   /** First called on the caller's thread. */
@@ -137,13 +159,22 @@ final class CachedCall implements CacheOperationInvoker {
   }
 
   /**
-   * A lookup that failed has no reply, so in an outage Spring proceeds as it does without Paddock.
+   * A lookup that failed has no reply, so in an outage Spring proceeds as it does without Paddock,
+   * except for a load limit.
    */
   private void addAdopted(Read read) {
     WriterRead.Reply miss = read.observed.reply();
+    if (miss == null) {
+      var limited = read.observed.limitedEngine();
+      if (limited != null) {
+        targets.add(
+            new MethodLoad.Target(
+                read.operation, read.cache, read.key, new UnsharedEntry(limited)));
+      }
+      return;
+    }
     // Another thread would read a custom writer's values without the caller's context.
-    if (miss == null
-        || !(miss.writer().isDirect() || ResultKind.of(method) == ResultKind.BLOCKING)) {
+    if (!miss.writer().isDirect() && ResultKind.of(method) != ResultKind.BLOCKING) {
       return;
     }
     AdoptedEntry entry =
@@ -171,6 +202,11 @@ final class CachedCall implements CacheOperationInvoker {
   @Override
   public @Nullable Object invoke() {
     if (takenOver) {
+      TooManyLoadsException refused = refusal;
+      if (refused != null) {
+        // After a lenient error handler, Spring would run the method without a permit.
+        throw refused;
+      }
       return invoker.invoke();
     }
     reads.forEach(this::addAdopted);
@@ -241,7 +277,15 @@ final class CachedCall implements CacheOperationInvoker {
     takenOver = true;
     reads.forEach(this::addAdopted);
     return AsyncResults.withOriginalFailure(
-        load(caller(), parent).retrieve(innermost -> loader.get()));
+        load(caller(), parent)
+            .retrieve(innermost -> loader.get())
+            .whenComplete(
+                (value, failure) -> {
+                  if (failure != null
+                      && Workers.unwrap(failure) instanceof TooManyLoadsException refused) {
+                    refusal = refused;
+                  }
+                }));
   }
 
   private MethodLoad load(Caller asking, @Nullable SharedLoad enclosing) {

@@ -9,11 +9,13 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.AsyncLoader;
 import dev.paddock.CallOptions;
 import dev.paddock.LoadContext;
+import dev.paddock.LoadLimit;
 import dev.paddock.Otherwise;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.FillOutcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -44,6 +46,7 @@ final class Claim {
 
   private volatile @Nullable LoadContext<Object, Object> load;
   private volatile @Nullable FillOutcome outcome;
+  private volatile Executor scope = Runnable::run;
   private volatile boolean evicted;
   private volatile boolean overwritten;
   private volatile boolean deferred;
@@ -87,12 +90,17 @@ final class Claim {
 
   private CompletableFuture<Object> onGranted(LoadContext<Object, Object> context) {
     load = context;
+    scope = LoadLimit.currentScope();
     cache.add(this);
     if (!granted.complete(true)) {
       cache.remove(this);
       release();
     }
     return loaded;
+  }
+
+  Executor scope() {
+    return scope;
   }
 
   byte[] key() {
@@ -146,6 +154,7 @@ final class Claim {
     put.run();
     if (!loaded.isDone() && TransactionSynchronizationManager.isSynchronizationActive()) {
       deferred = true;
+      requireNonNull(load).releasePermit();
       TransactionSynchronizationManager.registerSynchronization(
           new TransactionSynchronization() {
             @Override

@@ -63,7 +63,7 @@ final class LeasedMethod {
       throw new IllegalArgumentException(
           "it returns "
               + returned
-              + ", which can't say that it was skipped: return an object, or say whenHeld = FAIL");
+              + ", which can't represent a skipped call: return an object, or set whenHeld = FAIL");
     }
     base = settings.getNamePrefix() + resolve.apply(leased.value());
     key = leased.key().isEmpty() ? null : new LeasedKey(resolve.apply(leased.key()), method);
@@ -111,7 +111,7 @@ final class LeasedMethod {
       value = text.isEmpty() ? otherwise : DurationStyle.detectAndParse(text);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          attribute + " = \"" + text + "\" is no duration such as 30s or PT10M", e);
+          attribute + " = \"" + text + "\" is not a duration such as 30s or PT10M", e);
     }
     if (value.isNegative() || value.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(attribute + " must be between 0 and 1 day, is " + value);
@@ -135,9 +135,12 @@ final class LeasedMethod {
   void onHeld(String name) {
     if (failWhenHeld) {
       throw new LeaseTimeoutException(
-          "another held the lease \"" + name + "\" for the whole waitTime of " + options.waitTime(),
+          "another owner held the lease \""
+              + name
+              + "\" for the whole waitTime of "
+              + options.waitTime(),
           options.waitTime());
     }
-    log.debug("skipped: another holds the lease \"" + name + "\"");
+    log.debug("skipped: another owner holds the lease \"" + name + "\"");
   }
 }

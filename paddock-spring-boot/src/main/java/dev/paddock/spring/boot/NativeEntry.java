@@ -62,8 +62,8 @@ final class NativeEntry implements ProtectedEntry {
   }
 
   @Override
-  public CacheConfiguration<?, ?> configuration() {
-    return engine.configuration();
+  public dev.paddock.Cache<?, ?> engine() {
+    return engine;
   }
 
   @Override

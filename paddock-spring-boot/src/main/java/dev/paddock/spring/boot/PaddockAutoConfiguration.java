@@ -34,6 +34,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.BeanFactoryCacheOperationSourceAdvisor;
@@ -127,7 +128,9 @@ public final class PaddockAutoConfiguration {
     builder.store(stores.getIfUnique(() -> FactoryStores.forOwnCaches(factories.getIfUnique())));
     set("max-concurrent-loads", properties.getMaxConcurrentLoads(), builder::maxConcurrentLoads);
     set("max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
-    return builder.build();
+    Paddock paddock = builder.build();
+    SpringMeters.monitor(listeners.orderedStream().toList(), paddock, cache -> 0);
+    return paddock;
   }
 
   private static Paddock.Builder builder(
@@ -168,8 +171,7 @@ public final class PaddockAutoConfiguration {
     return builder.build();
   }
 
-  private static <T> void set(
-      String name, @Nullable T value, java.util.function.Consumer<T> setter) {
+  static <T> void set(String name, @Nullable T value, java.util.function.Consumer<T> setter) {
     if (value == null) {
       return;
     }
@@ -250,6 +252,33 @@ public final class PaddockAutoConfiguration {
     @EnableCaching
     static final class EnablingConfiguration {
       EnablingConfiguration() {}
+    }
+  }
+
+  /** The transactional outbox. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnProperty(prefix = "paddock.outbox", name = "enabled")
+  static final class OutboxConfiguration {
+    OutboxConfiguration() {}
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static OutboxHooks paddockOutboxHooks() {
+      return new OutboxHooks();
+    }
+
+    @Bean(Outboxes.BEAN_NAME)
+    @DependsOnDatabaseInitialization
+    Outboxes paddockOutboxes(
+        ConfigurableListableBeanFactory beans,
+        Protection protection,
+        PaddockProperties properties,
+        Environment environment) {
+      return new Outboxes(
+          beans,
+          protection,
+          properties.getOutbox(),
+          environment.getProperty("spring.application.name", "application"));
     }
   }
 

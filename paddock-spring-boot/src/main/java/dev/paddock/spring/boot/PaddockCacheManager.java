@@ -54,6 +54,7 @@ public final class PaddockCacheManager implements CacheManager, ApplicationConte
   private final ClassLoader loader;
   private final Map<String, Cache> caches = new ConcurrentHashMap<>();
   private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
+  private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
   private volatile List<String> packages = List.of();
 
   PaddockCacheManager(
@@ -95,6 +96,14 @@ public final class PaddockCacheManager implements CacheManager, ApplicationConte
   @Override
   public Cache getCache(String name) {
     return open(name);
+  }
+
+  Paddock paddock() {
+    return paddock;
+  }
+
+  void recordIn(OutboxRecorder recorder) {
+    outbox = recorder;
   }
 
   private Cache open(String name) {
@@ -162,7 +171,8 @@ public final class PaddockCacheManager implements CacheManager, ApplicationConte
             standardKeys ? keys::bind : key -> key,
             tagged ? keys::currentTag : () -> null,
             computedTtl ? spring : null,
-            setting(name, PaddockProperties.CacheSettings::getTransactionAware, true));
+            setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
+            row -> outbox.record(row));
     return new SpringCache(
         name, cache, types, policy, new TransactionalReads(name, methods), errors);
   }

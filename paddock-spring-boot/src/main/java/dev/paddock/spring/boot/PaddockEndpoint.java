@@ -11,6 +11,7 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheProblem;
 import dev.paddock.HotKeys;
 import dev.paddock.Lease;
+import dev.paddock.LoadLimitState;
 import dev.paddock.Paddock;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
@@ -51,7 +52,7 @@ import org.springframework.lang.Nullable;
 final class PaddockEndpoint {
   private static final int HOT_KEYS = 10;
 
-  private record Known(Paddock paddock, Cache<?, ?> cache, boolean adopted) {}
+  private record Known(Paddock paddock, Cache<?, ?> cache, boolean adopted, int queued) {}
 
   private final ConfigurableListableBeanFactory beans;
   private final HotKeys hotKeys;
@@ -89,6 +90,13 @@ final class PaddockEndpoint {
     all.put("store", store);
     all.put("leases", held);
     all.put("caches", caches);
+    all.put("outbox", PaddockHealth.describe(Outboxes.states(beans)));
+    all.put(
+        "loadLimits",
+        Protection.engines(beans).stream()
+            .flatMap(engine -> engine.loadLimits().stream())
+            .map(PaddockEndpoint::describe)
+            .toList());
     Protection.existing(beans, Protection.class)
         .forEach(protection -> all.put("protection", protection.summary().describe()));
     return all;
@@ -151,14 +159,35 @@ final class PaddockEndpoint {
     for (Paddock paddock : Protection.existing(beans, Paddock.class)) {
       paddock
           .caches()
-          .forEach(cache -> all.putIfAbsent(cache.name(), new Known(paddock, cache, false)));
+          .forEach(
+              cache ->
+                  all.putIfAbsent(
+                      cache.name(), new Known(paddock, cache, false, cache.queuedInvalidations())));
     }
     Protection.adoptedStores(beans)
         .flatMap(store -> store.caches().stream())
         .forEach(
             cache ->
-                all.putIfAbsent(cache.name(), new Known(cache.paddock(), cache.engine(), true)));
+                all.putIfAbsent(
+                    cache.name(),
+                    new Known(cache.paddock(), cache.engine(), true, cache.replay().size())));
     return all;
+  }
+
+  private static Map<String, Object> describe(LoadLimitState limit) {
+    return Map.of(
+        "name",
+        limit.name(),
+        "permits",
+        limit.permits(),
+        "running",
+        limit.running(),
+        "queued",
+        limit.queued(),
+        "share",
+        limit.share(),
+        "coordinated",
+        limit.coordinated());
   }
 
   private Map<String, Object> describe(Known known) {
@@ -166,6 +195,7 @@ final class PaddockEndpoint {
     PaddockState state = known.paddock.state(cache.name());
     Map<String, Object> now = new LinkedHashMap<>();
     now.put("flights", state.flights());
+    now.put("queuedInvalidations", known.queued);
     now.put("leasesHeld", state.leasesHeld());
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());
@@ -184,7 +214,7 @@ final class PaddockEndpoint {
     all.put("now", now);
     all.put(
         "problems",
-        known.paddock.problems().stream()
+        Protection.problems(beans).stream()
             .filter(problem -> problem.cache().equals(cache.name()))
             .map(CacheProblem::message)
             .toList());

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot;
 import dev.paddock.CacheProblem;
 import dev.paddock.Paddock;
 import dev.paddock.PaddockState;
+import dev.paddock.jdbc.OutboxState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * What the health endpoint says of a {@link dev.paddock.Paddock}, in words that both lines of
@@ -35,21 +37,56 @@ record PaddockHealth(String status, Map<String, Object> details) {
   /** Not just the last command: of a cluster that has lost one master most of them succeed. */
   private static final Duration RECENT = Duration.ofSeconds(10);
 
-  static PaddockHealth of(List<Paddock> engines) {
+  private static final Duration OUTBOX_LAG = Duration.ofSeconds(30);
+
+  static PaddockHealth of(ConfigurableListableBeanFactory beans) {
+    return of(Protection.engines(beans), Protection.problems(beans)).with(Outboxes.states(beans));
+  }
+
+  PaddockHealth with(Map<String, OutboxState> outboxes) {
+    if (outboxes.isEmpty()) {
+      return this;
+    }
+    boolean lagging =
+        outboxes.values().stream()
+            .anyMatch(
+                state -> !state.databaseAvailable() || state.oldestAge().compareTo(OUTBOX_LAG) > 0);
+    Map<String, Object> all = new LinkedHashMap<>(details);
+    all.put("outbox", describe(outboxes));
+    return new PaddockHealth(lagging && status.equals(UP) ? DEGRADED : status, all);
+  }
+
+  static Map<String, Object> describe(Map<String, OutboxState> outboxes) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    outboxes.forEach(
+        (name, state) ->
+            all.put(
+                name,
+                Map.of(
+                    "backlog",
+                    state.backlog(),
+                    "oldestAge",
+                    state.oldestAge().toString(),
+                    "databaseAvailable",
+                    state.databaseAvailable())));
+    return all;
+  }
+
+  static PaddockHealth of(List<Paddock> engines, List<CacheProblem> known) {
     if (engines.isEmpty()) {
       return new PaddockHealth(UP, Map.of());
     }
     PaddockHealth health = of(combinedState(engines));
     // A problem's message may name a server, so it is left to the log and the endpoint.
     List<Map<String, String>> problems =
-        engines.stream()
-            .flatMap(engine -> engine.problems().stream())
+        known.stream()
             // An idle cache never learns that Redis is back, but the engine's state shows it.
             .filter(
                 problem ->
                     problem.kind() != CacheProblem.Kind.STORE_UNAVAILABLE
                         || !health.status.equals(UP))
             .map(problem -> Map.of("cache", problem.cache(), "kind", problem.kind().name()))
+            .distinct()
             .toList();
     if (problems.isEmpty()) {
       return health;

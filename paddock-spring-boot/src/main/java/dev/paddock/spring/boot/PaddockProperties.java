@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.util.unit.DataSize;
 
 /**
@@ -56,6 +57,11 @@ public final class PaddockProperties {
 
   /** Leases, for the LeaseLock bean and for methods that are Leased. */
   private final LeaseSettings leases = new LeaseSettings();
+
+  /** Fleet-wide limits by name, each with permits and an optional lease-time: none by default. */
+  private final Map<String, LoadLimitSettings> loadLimits = new LinkedHashMap<>();
+
+  @NestedConfigurationProperty private final OutboxSettings outbox = new OutboxSettings();
 
   /** Makes properties with all defaults. */
   public PaddockProperties() {}
@@ -229,6 +235,16 @@ public final class PaddockProperties {
    */
   public LeaseSettings getLeases() {
     return leases;
+  }
+
+  /** Returns the fleet-wide load limits by name. */
+  public Map<String, LoadLimitSettings> getLoadLimits() {
+    return loadLimits;
+  }
+
+  /** Returns the settings of the transactional outbox. */
+  public OutboxSettings getOutbox() {
+    return outbox;
   }
 
   /** Which library makes JSON. */
@@ -520,6 +536,15 @@ public final class PaddockProperties {
 
     /** Allowed clock skew between Redis servers: 0 to 1 hour, 100ms by default. */
     private @Nullable Duration tagSkew;
+
+    /** Name in paddock.load-limits: empty (none) by default. */
+    private @Nullable String loadLimit;
+
+    /** Failed writes kept for replay: 1 or more, 10000 by default. */
+    private @Nullable Integer maxQueuedInvalidations;
+
+    /** A queued write does not throw: false by default. */
+    private @Nullable Boolean returnWhenQueued;
 
     /** Makes settings with all defaults. */
     public CacheSettings() {}
@@ -1166,6 +1191,36 @@ public final class PaddockProperties {
      */
     public void setTagSkew(@Nullable Duration tagSkew) {
       this.tagSkew = tagSkew;
+    }
+
+    /** Returns {@code load-limit}, or null if it is not set. */
+    public @Nullable String getLoadLimit() {
+      return loadLimit;
+    }
+
+    /** Sets {@code load-limit}. */
+    public void setLoadLimit(@Nullable String loadLimit) {
+      this.loadLimit = loadLimit;
+    }
+
+    /** Returns {@code max-queued-invalidations}, or null if it is not set. */
+    public @Nullable Integer getMaxQueuedInvalidations() {
+      return maxQueuedInvalidations;
+    }
+
+    /** Sets {@code max-queued-invalidations}. */
+    public void setMaxQueuedInvalidations(@Nullable Integer maxQueuedInvalidations) {
+      this.maxQueuedInvalidations = maxQueuedInvalidations;
+    }
+
+    /** Returns {@code return-when-queued}, or null if it is not set. */
+    public @Nullable Boolean getReturnWhenQueued() {
+      return returnWhenQueued;
+    }
+
+    /** Sets {@code return-when-queued}. */
+    public void setReturnWhenQueued(@Nullable Boolean returnWhenQueued) {
+      this.returnWhenQueued = returnWhenQueued;
     }
   }
 }

@@ -13,6 +13,7 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeReference;
 import org.springframework.cache.interceptor.AbstractCacheResolver;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.CompositeCacheManager;
@@ -34,6 +35,7 @@ final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
   @Override
   public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints.resources().registerPattern("dev/paddock/redis/*.lua");
+    hints.resources().registerPattern("dev/paddock/jdbc/*.sql");
     for (Class<?> service : List.of(StoreProvider.class, LeaseStoreProvider.class)) {
       hints.resources().registerPattern("META-INF/services/" + service.getName());
       ServiceLoader.load(service, loader).stream()
@@ -66,6 +68,18 @@ final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
             AbstractCacheResolver.class,
             ClassUtils.resolveClassName(AdoptedWriter.DEFAULT_WRITER, loader))) {
       ReflectionUtils.doWithFields(type, hints.reflection()::registerField);
+    }
+    hints
+        .reflection()
+        .registerTypeIfPresent(
+            loader, BackgroundWrites.TYPE, MemberCategory.INVOKE_DECLARED_METHODS);
+    for (Class<?> callback : TransactionAwareCacheDecorator.class.getNestMembers()) {
+      hints
+          .reflection()
+          .registerType(
+              TypeReference.of(callback.getName()),
+              type ->
+                  ReflectionUtils.doWithFields(callback, field -> type.withField(field.getName())));
     }
     hints.reflection().registerType(RedisCacheWriter.class, MemberCategory.INVOKE_PUBLIC_METHODS);
     hints

@@ -5,8 +5,10 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.CacheConfiguration;
+import dev.paddock.LoadLimit;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +21,16 @@ interface ProtectedEntry {
   /** Identifies the key within this process. */
   Object id();
 
-  CacheConfiguration<?, ?> configuration();
+  dev.paddock.Cache<?, ?> engine();
+
+  default CacheConfiguration<?, ?> configuration() {
+    return engine().configuration();
+  }
+
+  /** Called by the loader. Loads that start in the returned scope share its permit. */
+  default Executor scope() {
+    return LoadLimit.currentScope();
+  }
 
   /**
    * Returns the cached value, the value of another caller's load, or that of the given loader.

@@ -31,7 +31,11 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
   private static final long serialVersionUID = 1;
   private static final ThreadLocal<@Nullable CachedCall> CALL = new ThreadLocal<>();
 
+  /** Whether the operation that this thread last cleared to put is a {@code CachePut}. */
+  private static final ThreadLocal<Boolean> UPDATING = ThreadLocal.withInitial(() -> false);
+
   private final transient Supplier<Protection> protection;
+  private volatile boolean outbox;
 
   ProtectingCacheInterceptor(
       CacheInterceptor original, BeanFactory beans, Supplier<Protection> protection) {
@@ -48,6 +52,10 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
     return call != null ? call.caller() : new Caller(Cache.class, new Object[] {loader}, false);
   }
 
+  void enableOutbox() {
+    outbox = true;
+  }
+
   Protection protection() {
     return protection.get();
   }
@@ -56,7 +64,9 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
   protected @Nullable Object execute(
       CacheOperationInvoker invoker, Object target, Method method, @Nullable Object[] args) {
     CachedCall call = new CachedCall(this, () -> as(null, invoker), method, args);
-    return as(call, () -> super.execute(call, target, method, args));
+    CacheOperationInvoker execution =
+        () -> as(call, () -> super.execute(call, target, method, args));
+    return outbox ? OutboxCall.run(call, execution) : execution.invoke();
   }
 
   private static @Nullable Object as(@Nullable CachedCall call, CacheOperationInvoker task) {
@@ -110,8 +120,34 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
                   if (observed.reply() != null && SharedLoad.current() == outer) {
                     call.report(cache);
                   }
-                  return loader.call();
+                  return SharedLoad.current() == outer && observed.limitedEngine() != null
+                      ? Permits.<@Nullable T>call(
+                          observed.limitedEngine(), () -> callUnchecked(loader))
+                      : loader.call();
                 }));
+  }
+
+  private static <T> @Nullable T callUnchecked(Callable<T> loader) {
+    try {
+      return loader.call();
+    } catch (Exception e) {
+      throw SharedLoad.unchecked(e);
+    }
+  }
+
+  @Override
+  protected void doPut(Cache cache, Object key, @Nullable Object value) {
+    if (!UPDATING.get()) {
+      put(cache, key, value);
+      return;
+    }
+    OutboxRows rows = outbox ? OutboxRows.current() : null;
+    int before = rows == null ? 0 : rows.count();
+    WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
+    if (rows != null && rows.count() == before) {
+      // A transaction-aware cache has deferred the put.
+      OutboxCall.record(cache, key);
+    }
   }
 
   @Override
@@ -147,7 +183,7 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   void put(Cache cache, Object key, @Nullable Object value) {
-    doPut(cache, key, value);
+    WriteIntent.FILL.run(cache, () -> super.doPut(cache, key, value));
   }
 
   void evict(Cache cache, Object key) {
@@ -157,11 +193,25 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
   /** One annotation of one call. */
   final class Operation extends CacheOperationContext {
     private final CachedCall call;
+    private final Supplier<Operation> copies;
 
     private Operation(
         CacheOperationMetadata metadata, @Nullable Object[] args, Object target, CachedCall call) {
       super(metadata, args, target);
       this.call = call;
+      this.copies = () -> new Operation(metadata, args, target, call);
+    }
+
+    @Override
+    protected boolean canPutToCache(@Nullable Object value) {
+      boolean puts = super.canPutToCache(value);
+      UPDATING.set(!isCacheable());
+      return puts;
+    }
+
+    /** Spring remembers a context's key and condition, so an early evaluation needs its own. */
+    Operation copy() {
+      return copies.get();
     }
 
     /** Spring skips an operation whose condition fails, which is how the call takes one over. */

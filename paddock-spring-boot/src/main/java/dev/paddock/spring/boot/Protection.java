@@ -6,6 +6,7 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.CacheProblem;
 import dev.paddock.Paddock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
@@ -59,6 +60,7 @@ final class Protection implements SmartInitializingSingleton, DisposableBean {
 
   @Override
   public void afterSingletonsInstantiated() {
+    LoadLimitSettings.check(properties);
     for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       beans.registerDependentBean(factory, BEAN_NAME);
     }
@@ -111,6 +113,20 @@ final class Protection implements SmartInitializingSingleton, DisposableBean {
   static Stream<AdoptedStore> adoptedStores(ConfigurableListableBeanFactory beans) {
     return existing(beans, Protection.class).stream()
         .flatMap(protection -> protection.adoption.stores().stream());
+  }
+
+  /** Returns the problems of all engines, and of the writes that bypass them. */
+  static List<CacheProblem> problems(ConfigurableListableBeanFactory beans) {
+    return Stream.concat(
+            engines(beans).stream().flatMap(engine -> engine.problems().stream()),
+            adoptedStores(beans)
+                .flatMap(store -> store.caches().stream())
+                .flatMap(cache -> cache.replay().problems()))
+        .toList();
+  }
+
+  Adoption adoption() {
+    return adoption;
   }
 
   ProtectionSummary summary() {

@@ -6,9 +6,11 @@ package dev.paddock.spring.boot;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadLimit;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -47,6 +49,11 @@ final class SharedLoad {
   private @Nullable SharedLoad suspect;
   private Runnable endBypass = () -> {};
   private int attempts;
+
+  /** Set if the load that holds the key may be waiting for this call, and so for its permit. */
+  private boolean skipsLimit;
+
+  private volatile Executor scope;
   private volatile boolean running;
   private volatile long startNanos;
 
@@ -67,6 +74,7 @@ final class SharedLoad {
     this.parent = parent;
     this.cacheable = cacheable;
     this.put = put;
+    this.scope = parent == null ? LoadLimit.currentScope() : parent.scope;
   }
 
   /** Returns the load whose method this thread is running. */
@@ -89,8 +97,13 @@ final class SharedLoad {
         }
       }
     }
+    return getUncached(method);
+  }
+
+  @Nullable Object getUncached(Supplier<@Nullable Object> method) {
     try {
-      return within(method);
+      return Permits.<@Nullable Object>call(
+          skipsLimit ? null : entry.engine(), () -> uncached(method));
     } finally {
       endBypass.run();
     }
@@ -105,11 +118,20 @@ final class SharedLoad {
       return Workers.start(method).thenApply(value -> offer(outer, value));
     }
     if (attempts >= ATTEMPTS) {
-      return Workers.start(() -> context.call(() -> within(method)))
+      return Permits.within(
+              scope,
+              () ->
+                  Permits.start(
+                      skipsLimit ? null : entry.engine(),
+                      () -> context.call(() -> uncached(method))))
           .whenComplete((value, failure) -> endBypass.run());
     }
     CompletableFuture<@Nullable Object> attempt =
-        Workers.start(() -> entry.retrieve(() -> context.call(() -> start(method)), patience()));
+        Workers.start(
+            () ->
+                Permits.within(
+                    scope,
+                    () -> entry.retrieve(() -> context.call(() -> start(method)), patience())));
     cancelled.thenRun(() -> attempt.cancel(false));
     return attempt.exceptionallyCompose(
         failure -> {
@@ -138,11 +160,16 @@ final class SharedLoad {
         .handle((value, failure) -> end(value, failure == null ? null : Workers.unwrap(failure)));
   }
 
+  private <T extends @Nullable Object> T uncached(Supplier<T> method) {
+    scope = LoadLimit.currentScope();
+    return within(method);
+  }
+
   private <T extends @Nullable Object> T within(Supplier<T> method) {
     SharedLoad before = CURRENT.get();
     CURRENT.set(this);
     try {
-      return method.get();
+      return Permits.within(scope, method);
     } finally {
       CURRENT.set(before);
     }
@@ -151,6 +178,7 @@ final class SharedLoad {
   private void begin() {
     startNanos = System.nanoTime();
     running = true;
+    scope = entry.scope();
     RUNNING.put(entry.id(), this);
   }
 
@@ -190,6 +218,7 @@ final class SharedLoad {
         attempts = ATTEMPTS;
         endBypass = () -> holder.bypassed.set(false);
       }
+      skipsLimit = attempts == ATTEMPTS;
       return null;
     }
     Outcome outcome = Outcome.in(thrown);

@@ -54,13 +54,15 @@ final class SpringCache implements Cache {
    * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
    * @param ttlFunction the source of each entry's TTL, if that is computed
    * @param transactionAware whether changes wait for the commit
+   * @param outbox records changes in the caller's transaction
    */
   record Policy(
       CallOptions<Object, Object> options,
       UnaryOperator<Object> keys,
       Supplier<@Nullable String> prefixTag,
       @Nullable RedisCacheSettings ttlFunction,
-      boolean transactionAware) {}
+      boolean transactionAware,
+      OutboxRecorder outbox) {}
 
   SpringCache(
       String name,
@@ -88,7 +90,8 @@ final class SpringCache implements Cache {
             policy.keys,
             policy.prefixTag,
             policy.ttlFunction,
-            policy.transactionAware),
+            policy.transactionAware,
+            policy.outbox),
         reads,
         errors);
   }
@@ -217,7 +220,15 @@ final class SpringCache implements Cache {
     return types.decode(snapshot);
   }
 
-  private static <T> @Nullable T loadAlone(Object key, Callable<T> valueLoader) {
+  private <T> @Nullable T loadAlone(Object key, Callable<T> valueLoader) {
+    try {
+      return Permits.<@Nullable T>call(cache, () -> callLoader(key, valueLoader));
+    } catch (FillTimeoutException | TooManyLoadsException e) {
+      throw new ValueRetrievalException(key, valueLoader, e);
+    }
+  }
+
+  private static <T> @Nullable T callLoader(Object key, Callable<T> valueLoader) {
     try {
       return valueLoader.call();
     } catch (Exception e) {
@@ -298,7 +309,10 @@ final class SpringCache implements Cache {
       return valueLoader -> CompletableFuture.completedFuture(found.get());
     }
     reads.warnNotStored();
-    return SpringCache::started;
+    return valueLoader ->
+        CacheTransaction.isActive()
+            ? Permits.call(cache, () -> started(valueLoader))
+            : Permits.start(cache, () -> started(valueLoader));
   }
 
   private CompletableFuture<Object> load(
@@ -321,7 +335,7 @@ final class SpringCache implements Cache {
             if (answer instanceof UnstoredResult vetoed) {
               result.completeExceptionally(vetoed);
             } else if (load.isUnshareable(answer)) {
-              relay(started(valueLoader), result, result::complete);
+              relay(Permits.start(cache, () -> started(valueLoader)), result, result::complete);
             } else {
               result.complete(result(load, answer));
             }
@@ -381,6 +395,9 @@ final class SpringCache implements Cache {
     Object bound = bind(key);
     Object plain = withoutNullMarker(value);
     Duration ttl = timeToLive(key, plain);
+    if (WriteIntent.current() == WriteIntent.UPDATE) {
+      policy.outbox.record(rows -> rows.invalidate(cache, bound));
+    }
     if (defers()) {
       CacheTransaction.begin()
           .afterCommit(
@@ -433,6 +450,9 @@ final class SpringCache implements Cache {
 
   @Override
   public void evict(Object key) {
+    if (onlyRecords(key)) {
+      return;
+    }
     if (defers()) {
       evictAfterCommit(key);
     } else {
@@ -458,6 +478,9 @@ final class SpringCache implements Cache {
   /** At once, and once more after the commit: others may load the old value until then. */
   @Override
   public boolean evictIfPresent(Object key) {
+    if (onlyRecords(key)) {
+      return false;
+    }
     boolean present = look(bind(key)) != null;
     if (defers()) {
       evictAfterCommit(key);
@@ -468,6 +491,9 @@ final class SpringCache implements Cache {
 
   @Override
   public void clear() {
+    if (onlyRecords(null)) {
+      return;
+    }
     if (defers()) {
       clearAfterCommit();
     } else {
@@ -506,12 +532,33 @@ final class SpringCache implements Cache {
   /** At once, and once more after the commit, as {@link #evictIfPresent}. */
   @Override
   public boolean invalidate() {
+    if (onlyRecords(null)) {
+      return false;
+    }
     if (defers()) {
       clearAfterCommit();
     }
     clearNow(policy.prefixTag.get());
     // Whether there was anything is not known, which is said so.
     return false;
+  }
+
+  /**
+   * Adds a key's eviction, or a clear, to the outbox. Returns whether that is all there is to do.
+   */
+  private boolean onlyRecords(@Nullable Object key) {
+    policy.outbox.record(
+        rows -> {
+          String tag = policy.prefixTag.get();
+          if (key != null) {
+            rows.invalidate(cache, bind(key));
+          } else if (tag != null) {
+            rows.invalidateTag(cache, tag);
+          } else {
+            rows.clear(cache);
+          }
+        });
+    return WriteIntent.current() == WriteIntent.RECORD;
   }
 
   private boolean defers() {

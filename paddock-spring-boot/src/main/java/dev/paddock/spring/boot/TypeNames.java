@@ -110,7 +110,7 @@ final class TypeNames {
 
     IllegalArgumentException malformed() {
       return new IllegalArgumentException(
-          "\"" + text + "\" is no type such as java.util.List<com.example.Post>");
+          "\"" + text + "\" is not a type such as java.util.List<com.example.Post>");
     }
   }
 }

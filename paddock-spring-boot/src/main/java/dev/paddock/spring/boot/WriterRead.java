@@ -26,6 +26,7 @@ final class WriterRead {
   private final Thread reader = Thread.currentThread();
   private volatile @Nullable Thread replier;
   private int reads;
+  private volatile @Nullable AdoptedCache asked;
   private byte @Nullable [] replay;
 
   static @Nullable WriterRead current() {
@@ -71,6 +72,18 @@ final class WriterRead {
   /** Whether this is the Redis client's thread that delivered the reply. */
   boolean onClientThread() {
     return Thread.currentThread().equals(replier) && !reader.equals(replier);
+  }
+
+  void onAsked(AdoptedCache cache) {
+    asked = cache;
+  }
+
+  /** Returns the engine of the cache that was asked, if it has a load limit. */
+  dev.paddock.@Nullable Cache<Object, Object> limitedEngine() {
+    AdoptedCache cache = asked;
+    return cache != null && cache.engine().configuration().loadLimit() != null
+        ? cache.engine()
+        : null;
   }
 
   boolean reachedWriter() {

@@ -822,8 +822,7 @@ final class AdoptionIT {
       instance.cache("books").evict("1");
       eventually(() -> !exists("books::1"));
     }
-    assertThat(PaddockHealth.of(Protection.engines(instance.context.getBeanFactory())).status())
-        .isEqualTo("DEGRADED");
+    assertThat(PaddockHealth.of(instance.context.getBeanFactory()).status()).isEqualTo("DEGRADED");
   }
 
   @Test
@@ -833,14 +832,10 @@ final class AdoptionIT {
         () -> String.valueOf(redis.console().command("CONFIG", "SET", "maxmemory", "1"));
     assertThatThrownBy(() -> instance.library.find("1", fillUp)).hasStackTraceContaining("OOM");
     assertThatThrownBy(() -> instance.library.find("2", fillUp)).hasStackTraceContaining("OOM");
-    assertThat(
-            PaddockHealth.of(Protection.engines(instance.context.getBeanFactory()))
-                .details()
-                .get("problems"))
+    assertThat(PaddockHealth.of(instance.context.getBeanFactory()).details().get("problems"))
         .asString()
         .contains("books", "FULL");
-    assertThat(PaddockHealth.of(Protection.engines(instance.context.getBeanFactory())).status())
-        .isEqualTo("DEGRADED");
+    assertThat(PaddockHealth.of(instance.context.getBeanFactory()).status()).isEqualTo("DEGRADED");
   }
 
   @Test

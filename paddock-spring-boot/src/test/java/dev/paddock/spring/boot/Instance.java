@@ -99,7 +99,7 @@ final class Instance implements AutoCloseable {
 
   static void awaitWaiters(int count, Instance... fleet) {
     eventually(
-        () -> Arrays.stream(fleet).mapToInt(each -> each.waits.waiting.size()).sum() == count);
+        () -> Arrays.stream(fleet).mapToInt(each -> each.waits.waiting.get()).sum() == count);
   }
 
   /** Starts callers on all instances in turn, and returns once all but one of them wait. */

@@ -218,7 +218,7 @@ final class PropertiesTest {
             context ->
                 assertThat(context.getStartupFailure())
                     .hasStackTraceContaining("BadLeased.count")
-                    .hasStackTraceContaining("which can't say that it was skipped"));
+                    .hasStackTraceContaining("which can't represent a skipped call"));
   }
 
   static class BadLeased {

@@ -4,22 +4,22 @@
  */
 package dev.paddock.spring.boot;
 
+import dev.paddock.CacheEvent;
 import dev.paddock.Paddock;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.spi.Environment;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 
-/** Counts the callers that wait for a load, by the timers that bound their waits. */
+/**
+ * Counts the callers that wait for a load. No event marks a wait's start, but it reads the clock.
+ */
 final class WaitCounter implements PaddockCustomizer {
-  /** A load's timer is exactly this long. A waiter's is shorter by the age of its call. */
   static final Duration MAX_LOAD_TIME = Duration.ofHours(7);
 
-  final Set<Object> waiting = ConcurrentHashMap.newKeySet();
+  final AtomicInteger waiting = new AtomicInteger();
   final AtomicInteger started = new AtomicInteger();
 
   @Override
@@ -28,22 +28,31 @@ final class WaitCounter implements PaddockCustomizer {
     environment.addAdvice(
         (MethodInterceptor)
             call -> {
-              Object result = call.proceed();
-              return result instanceof Environment.Timer timer
-                      && Duration.ofNanos((Long) call.getArguments()[1]).toHours()
-                          == MAX_LOAD_TIME.toHours() - 1
-                  ? counted(timer)
-                  : result;
+              if (call.getMethod().getName().equals("nanoTime")
+                  && engineMethod().equals("startWait")) {
+                waiting.incrementAndGet();
+                started.incrementAndGet();
+              }
+              return call.proceed();
             });
     builder.environment((Environment) environment.getProxy());
+    builder.listener(
+        event -> {
+          if (event instanceof CacheEvent.WaitEnded) {
+            waiting.decrementAndGet();
+          }
+        });
   }
 
-  private Environment.Timer counted(Environment.Timer timer) {
-    waiting.add(timer);
-    started.incrementAndGet();
-    return () -> {
-      waiting.remove(timer);
-      timer.cancel();
-    };
+  private static String engineMethod() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .limit(8)
+                    .filter(frame -> frame.getClassName().startsWith("dev.paddock.internal."))
+                    .findFirst()
+                    .map(StackWalker.StackFrame::getMethodName)
+                    .orElse(""));
   }
 }

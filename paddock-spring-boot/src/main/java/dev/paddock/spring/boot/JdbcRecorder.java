@@ -1,0 +1,62 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import dev.paddock.jdbc.Outbox;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Inserts outbox rows on the connection that Spring has bound to the caller's transaction. */
+final class JdbcRecorder implements OutboxRecorder {
+  private static final Log log = LogFactory.getLog(JdbcRecorder.class);
+
+  private final Outbox outbox;
+  private final DataSource dataSource;
+  private final AtomicBoolean warned = new AtomicBoolean();
+
+  JdbcRecorder(Outbox outbox, DataSource dataSource) {
+    this.outbox = outbox;
+    this.dataSource = dataSource;
+  }
+
+  @Override
+  public void record(Row row) {
+    OutboxRows rows = OutboxRows.current();
+    if (rows == null) {
+      return;
+    }
+    try {
+      Connection connection = bound(dataSource);
+      if (connection != null && !connection.getAutoCommit()) {
+        rows.insert(outbox, connection, row);
+      } else if (!warned.getAndSet(true)) {
+        log.warn(
+            "The outbox does not cover transaction "
+                + TransactionSynchronizationManager.getCurrentTransactionName()
+                + ", which does not use its DataSource. See paddock.outbox.data-source.");
+      }
+    } catch (SQLException e) {
+      throw rows.fail(
+          new UncategorizedSQLException("Recording a cache eviction in the outbox", null, e));
+    }
+  }
+
+  private static @Nullable Connection bound(@Nullable DataSource source) {
+    if (source != null && TransactionSynchronizationManager.hasResource(source)) {
+      // Spring releases a bound connection when the transaction ends.
+      return DataSourceUtils.getConnection(source);
+    }
+    return source instanceof DelegatingDataSource proxy ? bound(proxy.getTargetDataSource()) : null;
+  }
+}

@@ -1,0 +1,156 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import dev.paddock.spring.boot.ProtectingCacheInterceptor.Operation;
+import java.lang.reflect.Method;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.aopalliance.intercept.MethodInvocation;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+
+/**
+ * A call of an annotated method, as the outbox sees it. If a transaction commits inside the call,
+ * Spring evicts too late for a row, so the annotations are evaluated just before that commit.
+ */
+final class OutboxCall {
+  private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
+  private static final Set<Method> WARNED =
+      Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
+  private static final Log log = LogFactory.getLog(OutboxCall.class);
+
+  private final CachedCall call;
+  private final @Nullable OutboxCall outer = CURRENT.get();
+  private boolean entered;
+  private boolean hasResult;
+  private @Nullable Object result;
+  private boolean lackedKey;
+
+  private OutboxCall(CachedCall call) {
+    this.call = call;
+  }
+
+  static @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+    OutboxCall frame = new OutboxCall(call);
+    CURRENT.set(frame);
+    try {
+      Object returned = execution.invoke();
+      frame.finish();
+      return returned;
+    } finally {
+      CURRENT.set(frame.outer);
+    }
+  }
+
+  private void finish() {
+    if (!isBlocking() && OutboxRows.current() != null) {
+      // Spring evicts when the result completes, which may be on another thread.
+      recordOperations();
+    }
+    if (lackedKey && WARNED.add(call.method())) {
+      log.warn(
+          "The outbox does not cover "
+              + ClassUtils.getQualifiedMethodName(call.method())
+              + ", because a transaction commits before its cache key is known. Make the method @Transactional, or use a key without #result.");
+    }
+  }
+
+  private boolean isBlocking() {
+    return ResultKind.of(call.method()) == ResultKind.BLOCKING;
+  }
+
+  /** Advice inside the transaction interceptor, which sees the result before the commit. */
+  static @Nullable Object captureResult(MethodInvocation invocation) throws Throwable {
+    OutboxCall frame = CURRENT.get();
+    if (frame == null || frame.entered || !frame.call.isCallOf(invocation)) {
+      return invocation.proceed();
+    }
+    frame.entered = true;
+    try {
+      frame.result = invocation.proceed();
+      frame.hasResult = frame.isBlocking();
+      return frame.result;
+    } finally {
+      frame.entered = false;
+    }
+  }
+
+  /** Records the changes of all annotated methods that this thread is running. */
+  static void recordAll() {
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+      frame.recordOperations();
+    }
+  }
+
+  private void recordOperations() {
+    lackedKey = false;
+    for (Operation operation : call.operations()) {
+      if (operation.getOperation() instanceof CacheEvictOperation evict) {
+        recordOperation(
+            evict.isBeforeInvocation() ? operation : operation.copy(), result, evict.isCacheWide());
+      } else if (!operation.isCacheable()) {
+        recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);
+      }
+    }
+  }
+
+  private void recordOperation(Operation operation, @Nullable Object value, boolean allEntries) {
+    if (!mayApply(operation, value)) {
+      return;
+    }
+    Object key = allEntries ? null : keyOf(operation, value);
+    if (key == null && !allEntries) {
+      lackedKey = true;
+    } else {
+      operation.caches().forEach(cache -> record(cache, key));
+    }
+  }
+
+  private boolean mayApply(Operation operation, @Nullable Object value) {
+    try {
+      return (!canEvaluate(operation.getOperation().getCondition())
+              || operation.isConditionPassing(value))
+          && (!hasResult || operation.canPutToCache(value));
+    } catch (RuntimeException e) {
+      // The method has not ended. If the expression still fails then, Spring reports it.
+      return true;
+    }
+  }
+
+  private @Nullable Object keyOf(Operation operation, @Nullable Object value) {
+    try {
+      return canEvaluate(operation.getOperation().getKey()) ? operation.key(value) : null;
+    } catch (RuntimeException e) {
+      // As for a condition.
+      return null;
+    }
+  }
+
+  private boolean canEvaluate(String expression) {
+    return hasResult || !expression.contains("#result");
+  }
+
+  /**
+   * Records a key's eviction, or a clear, through the cache's decorators, which may change keys.
+   */
+  static void record(Cache cache, @Nullable Object key) {
+    Object backend = Protection.nativeCache(cache);
+    if (backend instanceof dev.paddock.Cache
+        || AdoptedWriter.isProxy(backend)
+        || new CacheGraph(cache)
+            .all(Object.class)
+            .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isProxy(node))) {
+      WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
+    }
+  }
+}

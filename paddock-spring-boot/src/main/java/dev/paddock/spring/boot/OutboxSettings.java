@@ -1,0 +1,95 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The properties {@code paddock.outbox.*}. Ranges are those of {@link
+ * dev.paddock.jdbc.Outbox.Builder}.
+ */
+public final class OutboxSettings {
+  /** Record evictions in the database transaction: false by default. */
+  private boolean enabled;
+
+  /** DataSource bean name: the only or primary one by default. */
+  private @Nullable String dataSource;
+
+  /** Separates applications that share the table: spring.application.name by default. */
+  private @Nullable String name;
+
+  /** Table name: paddock_outbox by default. */
+  private @Nullable String table;
+
+  /** How long delivered rows stay: 10m by default. */
+  private @Nullable Duration retention;
+
+  /** Time between relay polls: 500ms by default. */
+  private @Nullable Duration pollInterval;
+
+  /** Creates settings with all defaults. */
+  public OutboxSettings() {}
+
+  /** Returns {@code enabled}. */
+  public boolean isEnabled() {
+    return enabled;
+  }
+
+  /** Sets {@code enabled}. */
+  public void setEnabled(boolean enabled) {
+    this.enabled = enabled;
+  }
+
+  /** Returns {@code data-source}, or null if it is not set. */
+  public @Nullable String getDataSource() {
+    return dataSource;
+  }
+
+  /** Sets {@code data-source}. */
+  public void setDataSource(@Nullable String dataSource) {
+    this.dataSource = dataSource;
+  }
+
+  /** Returns {@code name}, or null if it is not set. */
+  public @Nullable String getName() {
+    return name;
+  }
+
+  /** Sets {@code name}. */
+  public void setName(@Nullable String name) {
+    this.name = name;
+  }
+
+  /** Returns {@code table}, or null if it is not set. */
+  public @Nullable String getTable() {
+    return table;
+  }
+
+  /** Sets {@code table}. */
+  public void setTable(@Nullable String table) {
+    this.table = table;
+  }
+
+  /** Returns {@code retention}, or null if it is not set. */
+  public @Nullable Duration getRetention() {
+    return retention;
+  }
+
+  /** Sets {@code retention}. */
+  public void setRetention(@Nullable Duration retention) {
+    this.retention = retention;
+  }
+
+  /** Returns {@code poll-interval}, or null if it is not set. */
+  public @Nullable Duration getPollInterval() {
+    return pollInterval;
+  }
+
+  /** Sets {@code poll-interval}. */
+  public void setPollInterval(@Nullable Duration pollInterval) {
+    this.pollInterval = pollInterval;
+  }
+}

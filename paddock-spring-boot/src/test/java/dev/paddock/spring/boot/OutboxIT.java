@@ -1,0 +1,322 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import static dev.paddock.spring.boot.Instance.eventually;
+import static dev.paddock.spring.boot.Library.later;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.HotKeys;
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.micrometer.PaddockMetrics;
+import dev.paddock.testkit.RedisServerProcess;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.framework.Advised;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** The outbox behind unchanged cache annotations, on H2. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class OutboxIT {
+  private static final String ENABLED = "paddock.outbox.enabled=true";
+
+  private final RedisServerProcess redis = RedisServerProcess.start();
+  private final DataSource database =
+      new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+  private final JdbcTemplate jdbc = new JdbcTemplate(database);
+  private final List<Instance> started = new ArrayList<>();
+  private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  private Runnable beforeCommit = () -> {};
+  private boolean crashing;
+
+  /** A crash ends the call between the database's commit and all callbacks. */
+  private final DataSourceTransactionManager manager =
+      new DataSourceTransactionManager(database) {
+        @Override
+        protected void doCommit(DefaultTransactionStatus status) {
+          beforeCommit.run();
+          super.doCommit(status);
+          if (crashing) {
+            throw new TransactionSystemException("crash");
+          }
+        }
+      };
+
+  @EnableTransactionManagement(order = 0)
+  static class TransactionOutside {}
+
+  @EnableTransactionManagement
+  static class CacheOutside {}
+
+  @AfterEach
+  void stop() {
+    started.forEach(Instance::close);
+    redis.close();
+  }
+
+  private Instance start(String mode, boolean cacheOutside, String... properties)
+      throws SQLException {
+    Outbox.createTable(database);
+    Instance instance =
+        new Instance(
+            redis.port(),
+            context -> {
+              TestPropertyValues.of(ENABLED).applyTo(context);
+              context.register(
+                  Ledger.class,
+                  cacheOutside ? CacheOutside.class : TransactionOutside.class,
+                  LenientErrors.class);
+              context.registerBean(DataSource.class, () -> database);
+              context.registerBean(PaddockMetrics.class, () -> PaddockMetrics.of(meters));
+              context.registerBean(DataSourceTransactionManager.class, () -> manager);
+              context.registerBean(
+                  "byArgument",
+                  CacheResolver.class,
+                  () ->
+                      call ->
+                          List.of(
+                              context
+                                  .getBean(CacheManager.class)
+                                  .getCache((String) call.getArgs()[0])));
+              if (!mode.equals("native")) {
+                Instance.manager(
+                        factory -> {
+                          var builder =
+                              mode.equals("custom")
+                                  ? RedisCacheManager.builder(new TemplateWriter(factory))
+                                  : RedisCacheManager.builder(factory);
+                          return (mode.equals("aware") ? builder.transactionAware() : builder)
+                              .build();
+                        })
+                    .accept(context);
+              }
+            },
+            properties);
+    started.add(instance);
+    Advised proxy = (Advised) instance.context.getBean(Ledger.class);
+    assertThat(proxy.getAdvisors()[0].getAdvice() instanceof CacheInterceptor)
+        .isEqualTo(cacheOutside);
+    return instance;
+  }
+
+  private void inTransaction(Runnable body) {
+    new TransactionTemplate(manager).executeWithoutResult(status -> body.run());
+  }
+
+  private void rolledBack(Runnable body) {
+    new TransactionTemplate(manager)
+        .executeWithoutResult(
+            status -> {
+              body.run();
+              status.setRollbackOnly();
+            });
+  }
+
+  private void afterCommit(Runnable callback) {
+    inTransaction(
+        () ->
+            TransactionSynchronizationManager.registerSynchronization(
+                new TransactionSynchronization() {
+                  @Override
+                  public void afterCommit() {
+                    callback.run();
+                  }
+                }));
+  }
+
+  private int rowsOf(Runnable write) {
+    String count = "SELECT COUNT(*) FROM paddock_outbox";
+    int before = jdbc.queryForObject(count, Integer.class);
+    write.run();
+    return jdbc.queryForObject(count, Integer.class) - before;
+  }
+
+  private static String value(Instance app, String id) {
+    return app.cache(id).get(id, String.class);
+  }
+
+  /** Stands for a reader that caches the old row while the transaction is open. */
+  private static void cacheOld(Instance app, String id) {
+    later(
+            () -> {
+              eventually(
+                  () -> {
+                    app.cache(id).put(id, "old");
+                    return "old".equals(value(app, id));
+                  });
+              return true;
+            })
+        .join();
+  }
+
+  private Map<String, Consumer<String>> writes(Instance app) {
+    Ledger ledger = app.context.getBean(Ledger.class);
+    Map<String, Consumer<String>> all = new TreeMap<>();
+    all.put("evict", id -> ledger.evict(id, () -> {}));
+    all.put("clear", ledger::clear);
+    all.put("evictBefore", ledger::evictBefore);
+    all.put("clearBefore", ledger::clearBefore);
+    all.put("put", ledger::put);
+    all.put("evictIf", id -> ledger.evictIf(id, true));
+    all.put("around", id -> ledger.evictAround(id, () -> inTransaction(() -> {})));
+    Map.copyOf(all)
+        .forEach(
+            (name, write) ->
+                all.put(name + "InOuter", id -> inTransaction(() -> write.accept(id))));
+    all.put("manualEvict", id -> inTransaction(() -> app.cache(id).evict(id)));
+    all.put("manual:clear", id -> inTransaction(app.cache(id)::clear));
+    all.put("async", id -> inTransaction(() -> assertThat(ledger.evictLater(id)).isNotDone()));
+    all.put("requiresNew", id -> rolledBack(() -> ledger.evictSeparately(id)));
+    return all;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "native,true",
+    "native,false",
+    "adopted,true",
+    "adopted,false",
+    "aware,true",
+    "aware,false"
+  })
+  void everyWrite_isOneRowOfItsTransaction_deliveredAtTheCommit(String mode, boolean cacheOutside)
+      throws SQLException {
+    Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");
+    Ledger ledger = app.context.getBean(Ledger.class);
+    writes(app)
+        .forEach(
+            (id, write) -> {
+              beforeCommit = () -> cacheOld(app, id);
+              assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(1);
+              assertThat(value(app, id)).as(id).isNotEqualTo("old");
+              assertThat(rowsOf(() -> rolledBack(() -> write.accept(id))))
+                  .as(id + " rolled back")
+                  .isEqualTo(id.equals("requiresNew") ? 1 : 0);
+            });
+    beforeCommit = () -> {};
+
+    ledger.put("kept");
+    assertThat(value(app, "kept")).isEqualTo("new kept");
+    assertThat(rowsOf(() -> ledger.evictIf("kept", false))).isZero();
+    assertThat(rowsOf(() -> ledger.find("read"))).isZero();
+    Runnable failure =
+        () -> {
+          throw new IllegalStateException("failed");
+        };
+    assertThat(
+            rowsOf(
+                () -> assertThatThrownBy(() -> ledger.evict("kept", failure)).hasMessage("failed")))
+        .isZero();
+    assertThat(value(app, "kept")).isEqualTo("new kept");
+
+    for (Runnable rowless :
+        List.<Runnable>of(
+            () -> ledger.evictReadOnly("k"),
+            () -> ledger.evictAround("k", () -> {}),
+            () -> afterCommit(() -> app.cache("k").evictIfPresent("k")))) {
+      cacheOld(app, "k");
+      assertThat(rowsOf(rowless)).isZero();
+      assertThat(value(app, "k")).isNull();
+    }
+
+    jdbc.execute("CREATE TABLE entry (id INT); DROP TABLE paddock_outbox");
+    assertThatThrownBy(() -> ledger.evict("k", () -> jdbc.update("INSERT INTO entry VALUES (1)")))
+        .as("despite a lenient error handler")
+        .hasMessageContaining("outbox");
+    assertThat(jdbc.queryForList("SELECT * FROM entry")).isEmpty();
+  }
+
+  @Tag("ci")
+  @ParameterizedTest
+  @CsvSource({"native,true", "adopted,false", "aware,true", "custom,false"})
+  void crashAfterCommit_isRepairedByAProcessThatNeverUsedTheCaches(
+      String mode, boolean cacheOutside) throws SQLException {
+    Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");
+    app.context.getBean(Ledger.class).put("untouched");
+    crashing = true;
+    writes(app)
+        .forEach(
+            (id, write) -> {
+              beforeCommit = () -> cacheOld(app, id);
+              assertThatThrownBy(() -> write.accept(id)).hasMessage("crash");
+            });
+    app.close();
+    meters.clear();
+
+    Instance survivor = start(mode, cacheOutside, "paddock.outbox.poll-interval=50ms");
+    Set<String> ids = writes(survivor).keySet();
+    eventually(
+        () ->
+            meters
+                        .get("paddock.outbox.delivery")
+                        .tag("outcome", "delivered")
+                        .functionCounter()
+                        .count()
+                    > 0
+                && meters.get("paddock.outbox.backlog").gauge().value() == 0);
+    ids.forEach(id -> eventually(() -> value(survivor, id) == null));
+    assertThat(value(survivor, "untouched")).isEqualTo("new untouched");
+
+    var beans = survivor.context.getBeanFactory();
+    assertThat(PaddockHealth.of(beans).status()).isEqualTo(PaddockHealth.UP);
+    jdbc.execute("DROP TABLE paddock_outbox");
+    eventually(() -> PaddockHealth.of(beans).status().equals(PaddockHealth.DEGRADED));
+    assertThat(new PaddockEndpoint(beans, HotKeys.create(), List::of).all().get("outbox"))
+        .asString()
+        .contains("databaseAvailable=false");
+  }
+
+  @Test
+  void startup_namesWhatIsMissing() throws SQLException {
+    var none = Contexts.runner(redis.port()).withPropertyValues(ENABLED);
+    var one = none.withBean("orders", DataSource.class, () -> database);
+    var two =
+        one.withBean(
+            "reports", DataSource.class, () -> new DriverManagerDataSource("jdbc:h2:mem:"));
+    assertFails(none, "needs a DataSource");
+    assertFails(one, "CREATE TABLE");
+    assertFails(
+        one.withUserConfiguration(Instance.Setup.class).withPropertyValues(Instance.ADOPTED),
+        "CREATE TABLE");
+    assertFails(two, "paddock.outbox.data-source to one of the DataSource beans [orders, reports]");
+    assertFails(one.withPropertyValues("paddock.outbox.table=a;b"), "paddock.outbox.table = a;b");
+    Outbox.createTable(database);
+    two.withPropertyValues("paddock.outbox.data-source=orders")
+        .run(context -> assertThat(context).hasNotFailed());
+  }
+
+  private static void assertFails(ApplicationContextRunner runner, String message) {
+    runner.run(context -> assertThat(context).getFailure().hasMessageContaining(message));
+  }
+}

@@ -1,0 +1,96 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jpa;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.example.catalog.Product;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.persistence.autoconfigure.EntityScan;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.data.jpa.repository.config.EnableJpaRepositories;
+import org.springframework.data.repository.Repository;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** The outbox with JPA's transaction manager, annotated repositories and a schema script. */
+@Tag("ci")
+final class JpaOutboxIT {
+  interface Products extends Repository<Product, Long> {
+    @CachePut(cacheNames = "products", key = "#result.id")
+    <S extends Product> S save(S product);
+
+    @CacheEvict("products")
+    void deleteById(Long id);
+  }
+
+  @EnableAutoConfiguration
+  @EnableCaching
+  @EntityScan(basePackageClasses = Product.class)
+  @EnableJpaRepositories(considerNestedRepositories = true)
+  static class Application {}
+
+  @ParameterizedTest
+  @ValueSource(strings = {"spring.cache.type=redis", "spring.main.lazy-initialization=true"})
+  void repositoryWrites_commitAndRollBackWithTheirRows(String setting) {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        var context =
+            new SpringApplicationBuilder(Application.class)
+                .properties(
+                    setting,
+                    "paddock.outbox.enabled=true",
+                    "paddock.command-timeout=1m",
+                    "spring.config.name=none",
+                    "spring.main.web-application-type=none",
+                    "spring.data.redis.host=127.0.0.1",
+                    "spring.data.redis.port=" + redis.port(),
+                    "spring.jpa.defer-datasource-initialization=true",
+                    "spring.sql.init.schema-locations=classpath:dev/paddock/jdbc/outbox-h2.sql")
+                .run()) {
+      Products products = context.getBean(Products.class);
+      JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+      Cache cache = context.getBean(CacheManager.class).getCache("products");
+      Supplier<Integer> rows =
+          () -> jdbc.queryForObject("SELECT COUNT(*) FROM paddock_outbox", Integer.class);
+      Product product = new Product();
+      product.id = 7;
+
+      products.save(product);
+      assertThat(rows.get()).isEqualTo(1);
+      assertThat(cache.get(7L)).isNotNull();
+
+      new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+          .executeWithoutResult(
+              status -> {
+                products.deleteById(7L);
+                assertThat(rows.get()).isEqualTo(2);
+                status.setRollbackOnly();
+              });
+      assertThat(rows.get()).isEqualTo(1);
+
+      product.tenant = "too long".repeat(100);
+      assertThatThrownBy(() -> products.save(product))
+          .as("flush at commit")
+          .hasMessageContaining("too long");
+      assertThat(rows.get()).isEqualTo(1);
+
+      products.deleteById(7L);
+      assertThat(rows.get()).isEqualTo(2);
+      assertThat(cache.get(7L)).isNull();
+    }
+  }
+}
