@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>dev.paddock</groupId>
+      <artifactId>paddock-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.paddock</groupId>
       <artifactId>paddock-redis</artifactId>
     </dependency>
     <dependency>

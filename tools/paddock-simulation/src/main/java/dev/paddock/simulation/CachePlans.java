@@ -93,7 +93,7 @@ final class CachePlans {
   };
 
   /** A barrier of a server whose clock is set back is below what was loaded before; documented. */
-  private static final Kind[] TAG_FAULTS =
+  static final Kind[] TAG_FAULTS =
       Stream.of(FAULTS).filter(kind -> kind != Kind.SERVER_STEP).toArray(Kind[]::new);
 
   private static final Kind[] MIXED_OPERATIONS =

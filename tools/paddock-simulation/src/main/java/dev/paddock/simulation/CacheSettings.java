@@ -111,6 +111,7 @@ final class CacheSettings {
     option("maxQueuedLoads", random.nextInt(3), CacheBuilder::maxQueuedLoads);
     option("maxQueuedInvalidations", random.nextInt(1, 4), CacheBuilder::maxQueuedInvalidations);
     option("returnWhenQueued", true, CacheBuilder::returnWhenQueued);
+    option("loadLimit", random.nextInt(1, 4), (builder, size) -> builder.loadLimit("source", size));
     option("maxBulkSize", random.nextInt(1, 5), CacheBuilder::maxBulkSize);
     option("maxValueBytes", Values.LARGE, CacheBuilder::maxValueBytes);
     if (ownBulkLoader) {

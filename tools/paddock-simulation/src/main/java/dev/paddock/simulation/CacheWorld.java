@@ -68,9 +68,6 @@ final class CacheWorld extends World {
 
   private @Nullable FillRules rules;
 
-  /** How often the server has lost everything. */
-  private int losses;
-
   private boolean calm;
   private int loading;
 
@@ -223,11 +220,16 @@ final class CacheWorld extends World {
     /** Reads the source at some moment of the load, as a query does. */
     AsyncLoader<String, String> loader(CallOptions<String, String> options) {
       return (key, context) -> {
+        if (draws.rarely("LoadContext.releasePermit")) {
+          context.releasePermit();
+        }
         if (draws.rarely("LoadContext.coolDown")) {
           context.coolDown(draws.zeroOrMillis(50, 1_000));
         }
+        long latest = server().clockMillis() + config().tagSkew().toMillis();
         return this.<@Nullable String>load(
-            version -> values.loaded(version, config(), options, context, calm));
+            version ->
+                values.startedBy(latest, values.loaded(version, config(), options, context, calm)));
       };
     }
 
@@ -304,7 +306,7 @@ final class CacheWorld extends World {
     final long fleetFloor = truth.floor();
     final boolean enabled;
     final long age = truth.age();
-    final int lossesBefore = losses;
+
     int answers;
 
     Call(Member process, String what) {
@@ -339,9 +341,7 @@ final class CacheWorld extends World {
      * The oldest version that it may return. A process's own invalidations count in an outage too.
      */
     private long floor() {
-      // A value may have left the server before it lost the barrier that ends it.
-      boolean barriersKept = !settings.tagged || lossesBefore == losses;
-      if (age != truth.age() || !barriersKept) {
+      if (age != truth.age()) {
         return 0;
       }
       return process.unprovenNanos < beganNanos ? Math.max(ownFloor, fleetFloor) : ownFloor;
@@ -498,7 +498,7 @@ final class CacheWorld extends World {
 
   @Override
   void forgot(int server, boolean rolledBack) {
-    losses++;
+
     if (rolledBack) {
       truth.setBack();
     }
@@ -520,9 +520,14 @@ final class CacheWorld extends World {
 
   @Override
   void suffer(Step step) {
-    // Eviction: of the two keys, any. A replica evicts nothing by itself.
+    // Eviction: of the tag markers, the lease or the value. A replica evicts nothing by itself.
     if (step.kind() == Kind.EVICTION && rules != null && !server().isReadOnly()) {
-      if (step.amount() % 2 == 0) {
+      if (settings.tagged && step.amount() % 3 > 0) {
+        server().snapshot().keySet().stream()
+            .filter(
+                key -> key.toString().startsWith(step.amount() % 3 == 1 ? "pdk:tag:" : "pdk:all:"))
+            .forEach(key -> server().command("DEL", key.bytes()));
+      } else if (step.amount() % 2 == 0) {
         server().command("DEL", rules.record().bytes());
         rules.forgot();
       } else {

@@ -71,20 +71,28 @@ final class Draws {
   private final Set<String> used = new HashSet<>();
   private final double density;
 
-  /**
-   * Mixed and adopted runs may set any option. The others concentrate on a few, with short times.
-   */
+  /** Four kinds of run concentrate on a few options, with short times. The others may set any. */
   Draws(Worlds kind, SplittableRandom random) {
     this.random = random;
-    boolean any = kind == Worlds.MIXED || kind == Worlds.ADOPTED;
+    boolean any = !Set.of(Worlds.CACHE, Worlds.BULK, Worlds.OPTIONS, Worlds.TAGS).contains(kind);
     density = any ? DENSITIES[random.nextInt(DENSITIES.length)] : 0;
     if (!any) {
       chances.putAll(SHORT_TIMES);
     }
-    if (kind == Worlds.OPTIONS) {
+    if (kind == Worlds.LIMIT) {
+      // It sets a limit of its own.
+      chances.put("CacheBuilder.loadLimit", 0.0);
+    } else if (kind == Worlds.OPTIONS) {
       chances.putAll(LOAD_OPTIONS);
     } else if (kind == Worlds.TAGS) {
       chances.putAll(TAG_OPTIONS);
+    } else if (kind == Worlds.EVICTION) {
+      chances.put("CacheBuilder.tagLag", 1.0);
+    } else if (kind == Worlds.REPLAY) {
+      chances.put("CacheBuilder.tagLag", 0.5);
+      chances.put("CacheBuilder.maxQueuedInvalidations", 0.5);
+    } else if (kind == Worlds.OUTBOX) {
+      chances.put("CacheBuilder.tagLag", 0.5);
     }
   }
 

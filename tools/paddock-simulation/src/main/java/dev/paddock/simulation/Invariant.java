@@ -20,7 +20,12 @@ enum Invariant {
   I12("at rest nothing is left: no timer, subscription, load or lease"),
   I13("every call is answered exactly once"),
   I14("an error never becomes a miss"),
-  I15("a load is stored as its call asked, and decoded only with its schema version");
+  I15("a load is stored as its call asked, and decoded only with its schema version"),
+  I16("a lost or expired marker can cause a miss, never an old value"),
+  I17("a failed invalidation is replayed before its process trusts Redis for those keys"),
+  I18("no key is stale 5 seconds after recovery if its invalidation was committed to the outbox"),
+  I19("the source never runs more loads than the fleet-wide limit while no permit is lost"),
+  I20("a load limit wastes no permits, starves nobody and does not deadlock");
 
   private final String text;
 

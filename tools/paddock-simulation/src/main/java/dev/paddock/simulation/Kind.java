@@ -78,7 +78,10 @@ enum Kind {
   /** A load takes longer than its lease, or never ends. */
   LONG_LOAD(true),
   /** For a second, the requests of one process to one server are delayed by the step's span. */
-  SLOW_LINK(true);
+  SLOW_LINK(true),
+  /** A writer dies between its commit and the invalidation. */
+  CRASH_AFTER_COMMIT(true),
+  DATABASE_DOWN(true);
 
   private final boolean fault;
 

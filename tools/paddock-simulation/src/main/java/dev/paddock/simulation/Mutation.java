@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A deliberate break of the protocol, made in a copy of a source.
@@ -20,8 +21,8 @@ import java.util.List;
  * @param worlds where it shows
  */
 record Mutation(String name, String what, String file, List<Edit> edits, List<Worlds> worlds) {
-  private static final String REDIS = "paddock-redis/src/main/resources/dev/paddock/redis/";
-  private static final String ENGINE = "paddock-core/src/main/java/dev/paddock/internal/";
+  static final String REDIS = "paddock-redis/src/main/resources/dev/paddock/redis/";
+  static final String ENGINE = "paddock-core/src/main/java/dev/paddock/internal/";
 
   /** One change of a text. */
   record Edit(String from, String to) {}
@@ -59,8 +60,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
         : path.substring("java/".length(), path.length() - ".java".length()).replace('/', '.');
   }
 
-  private static Mutation of(
-      String name, String what, String file, Worlds world, String... fromAndTo) {
+  static Mutation of(String name, String what, String file, Worlds world, String... fromAndTo) {
     List<Edit> edits = new ArrayList<>();
     for (int i = 0; i < fromAndTo.length; i += 2) {
       edits.add(new Edit(fromAndTo[i], fromAndTo[i + 1]));
@@ -70,6 +70,10 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
 
   /** All of them. */
   static List<Mutation> all() {
+    return Stream.concat(protocol().stream(), FleetMutations.all().stream()).toList();
+  }
+
+  private static List<Mutation> protocol() {
     return List.of(
         of(
             "release-by-anybody",
@@ -303,7 +307,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "a caller that came during a load gets its value, whatever was tagged meanwhile",
             ENGINE + "load/Flight.java",
             Worlds.TAGS,
-            " && load.mayShare(fill)",
+            " && load.mayShare(fill, requests.markers)",
             ""),
         of(
             "adopted-without-epoch",

@@ -81,6 +81,7 @@ record Plan(List<Step> steps) {
           REORDER,
           RATE,
           FAILING_LOAD,
+          CRASH_AFTER_COMMIT,
           LONG_LOAD ->
           true;
       default -> false;

@@ -31,10 +31,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     usageHelpWidth = 100,
     description =
-        "Runs the protocol in small worlds, in virtual time, under faults that are drawn from a seed,"
-            + " and checks its invariants. Says on standard error how far it is; Ctrl-C ends it with"
-            + " the report of what was done by then. Exit code 0: none fell; 1: one fell; 2: wrong"
-            + " usage; 130: ended by Ctrl-C.")
+        "Simulates the protocol in virtual time with seeded faults and checks its invariants."
+            + " Progress goes to standard error; Ctrl-C prints a partial report. Exit code: 0 if all"
+            + " invariants hold, 1 for a violation, 2 for invalid arguments, 130 after Ctrl-C.")
 public final class SimulateCommand implements Callable<Integer> {
   private static final int SHRINK_TRIES = 2_000;
   private static final int DEFAULT_MINUTES = 1;
@@ -48,25 +47,25 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--seeds",
       paramLabel = "N",
-      description = "Run so many worlds. Default: as many as a minute takes.")
+      description = "The number of runs. Default: as many as fit in a minute.")
   private @Nullable Long seeds;
 
   @Option(
       names = "--minutes",
       paramLabel = "M",
-      description = "Run worlds for so long; 0.5 is half a minute.")
+      description = "How long to run; 0.5 is half a minute.")
   private @Nullable BigDecimal minutes;
 
   @Option(
       names = "--first",
       paramLabel = "S",
-      description = "The seed of the first world. Default: a random one, which is printed.")
+      description = "The seed of the first run. Default: a random one, which is printed.")
   private @Nullable Long first;
 
   @Option(
       names = "--seed",
       paramLabel = "S",
-      description = "Run this world alone and print what happens in it.")
+      description = "Run only this seed and print its trace.")
   private @Nullable Long seed;
 
   @Option(
@@ -80,20 +79,22 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--world",
       paramLabel = "NAME",
-      description = "Only one kind: cache, lease, redlock, bulk, options, tags, mixed, adopted.")
+      description =
+          "Only one kind: cache, lease, redlock, bulk, options, tags, mixed, adopted, eviction,"
+              + " replay, outbox, limit.")
   private @Nullable String world;
 
   @Option(
       names = "--threads",
       paramLabel = "N",
-      description = "How many worlds at once. Default: one for each processor.")
+      description = "Parallel runs. Default: one per processor.")
   private int threads = Runtime.getRuntime().availableProcessors();
 
   @Option(
       names = "--mutations",
       description =
-          "Break the protocol on purpose, in one place after the other, and tell which invariant"
-              + " falls after how many worlds. Exit code 1 if one of them is not caught.")
+          "Apply deliberate faults to the code, one at a time, and report which invariant"
+              + " catches each. Exit code 1 if one is not caught.")
   private boolean mutations;
 
   @Option(
@@ -105,7 +106,7 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--home",
       paramLabel = "DIR",
-      description = "The repository, whose sources --mutations changes copies of. Default: here.")
+      description = "The repository that --mutations reads. Default: here.")
   private Path home = Path.of("");
 
   @Option(names = "--json", description = "Print one JSON object instead of text.")

@@ -33,12 +33,15 @@ final class Values {
   /** How a value begins that a client without Paddock has written. */
   static final String FOREIGN = "0f";
 
+  private static final long DRIFT_MILLIS = 50;
+
   private final World world;
   private final Draws draws;
   private final CacheSettings settings;
   private final boolean gaps;
   private final Duration adoptedTtl;
   private final Map<String, Expected> expected = new HashMap<>();
+  private final Map<String, Long> latestStarts = new HashMap<>();
   private int made;
 
   /** The range of a value's TTL in Redis. */
@@ -127,6 +130,7 @@ final class Values {
         && draws.on("LoadContext.notModified")) {
       // From here on two loads store this value, each with its own TTL.
       expected.put(stale, new Expected(true, 1, Long.MAX_VALUE));
+      latestStarts.remove(stale);
       context.notModified();
       return null;
     }
@@ -152,6 +156,14 @@ final class Values {
         config,
         ttl,
         window);
+    return value;
+  }
+
+  /** Bounds a value's stored load start, which is all that older releases compare with markers. */
+  @Nullable String startedBy(long serverMillis, @Nullable String value) {
+    if (value != null && settings.tagged) {
+      latestStarts.put(value, serverMillis + DRIFT_MILLIS);
+    }
     return value;
   }
 
@@ -195,6 +207,10 @@ final class Values {
       world.violate(Invariant.I15, name + " of " + value + " for " + ttl + " ms; " + wanted);
     } else if (settings.tagged && !stored.startsWith("010003" + CacheSettings.TAG, 99)) {
       world.violate(Invariant.I15, name + " of " + value + " without its tag");
+    } else if (settings.tagged
+        && Long.parseLong(stored.substring(32, 48))
+            > latestStarts.getOrDefault(value, Long.MAX_VALUE)) {
+      world.violate(Invariant.I15, name + " of " + value + " with a load start that is too late");
     }
   }
 

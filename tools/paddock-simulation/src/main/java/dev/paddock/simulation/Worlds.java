@@ -26,7 +26,15 @@ enum Worlds {
   /** A cache with any options and operations; each default is the most common choice. */
   MIXED,
   /** Like {@link #MIXED}, in the adopted stored form and beside an instance without Paddock. */
-  ADOPTED;
+  ADOPTED,
+  /** Several keys and tags on a Redis that often evicts. */
+  EVICTION,
+  /** Several keys and tags, invalidated during outages. */
+  REPLAY,
+  /** Several keys and tags, invalidated through the transactional outbox. */
+  OUTBOX,
+  /** Many cold keys and nested loads under a fleet-wide load limit. */
+  LIMIT;
 
   String shown() {
     return name().toLowerCase(Locale.ROOT);
@@ -41,6 +49,12 @@ enum Worlds {
   World make(long seed, UnaryOperator<Plan> cut, boolean traced) {
     return switch (this) {
       case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED -> CacheWorld.of(this, seed, cut, traced);
+      case EVICTION ->
+          new InvalidationWorld(FleetWorld.Setup.draw(this, seed, cut), traced, Invariant.I16);
+      case REPLAY ->
+          new InvalidationWorld(FleetWorld.Setup.draw(this, seed, cut), traced, Invariant.I17);
+      case OUTBOX -> new OutboxWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
+      case LIMIT -> new LimitWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
       case LEASE -> LeaseWorld.single(seed, cut, traced);
       case REDLOCK -> LeaseWorld.redlock(seed, cut, traced);
     };

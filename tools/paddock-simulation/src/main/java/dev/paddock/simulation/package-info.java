@@ -13,6 +13,10 @@
  *   <li>What happens in it: {@code Plan}, made of {@code Step}s of each {@code Kind}. For caches:
  *       {@code CachePlans}, {@code Draws} and {@code CacheSettings} (options), {@code Values} (what
  *       loaders return, and how it must be stored).
+ *   <li>Runs with many keys extend {@code FleetWorld} ({@code Pod}, {@code FleetPlans}, {@code
+ *       FleetMutations}): {@code InvalidationWorld} and {@code OutboxWorld}, checked by {@code
+ *       Source} and {@code MarkerLifetimes}; {@code LimitWorld}, checked by {@code LoadCount} and
+ *       {@code LimitProgress}.
  *   <li>What must hold: {@code Invariant}; {@code Truth}, {@code FillRules}, {@code LeaseRules} and
  *       {@code Linearizability} check it; {@code Violation}, {@code Found}.
  *   <li>The command: {@code SimulateCommand}, {@code Simulator} (runs many, and shrinks), {@code

@@ -25,6 +25,15 @@ final class SimulationTest {
   private static final int QUICK = 30;
   private static final int FIXED = 400;
 
+  /** Runs with many keys take longer, so they get fewer seeds. */
+  private static int cost(Worlds kind) {
+    return switch (kind) {
+      case LIMIT -> 5;
+      case EVICTION, REPLAY, OUTBOX -> 2;
+      default -> 1;
+    };
+  }
+
   private static void run(List<Worlds> kinds, long first, long count, long seconds) {
     Simulator simulator = new Simulator(kinds);
     long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
@@ -42,14 +51,14 @@ final class SimulationTest {
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void worlds_ofFixedSeeds_keepTheInvariants(Worlds kind) {
-    run(List.of(kind), 1, QUICK, 100_000);
+    run(List.of(kind), 1, QUICK / cost(kind), 100_000);
   }
 
   @Tag("full")
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void worlds_ofMoreFixedSeeds_keepTheInvariants(Worlds kind) {
-    run(List.of(kind), 1 + QUICK, FIXED, 100_000);
+    run(List.of(kind), 1 + QUICK, FIXED / cost(kind), 100_000);
   }
 
   @Tag("full")
@@ -102,6 +111,9 @@ final class SimulationTest {
               default -> fault != Kind.SERVER_STEP;
             };
         there &= fault != Kind.SLOW_LINK || kind == Worlds.REDLOCK;
+        there &=
+            (fault != Kind.CRASH_AFTER_COMMIT && fault != Kind.DATABASE_DOWN)
+                || kind == Worlds.OUTBOX;
         // What keeps no record of itself: the order of messages.
         if (fault.isFault() && there && fault != Kind.REORDER) {
           assertThat(met).as("faults of the world %s", kind).contains(fault);

@@ -1,0 +1,65 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import dev.paddock.Paddock;
+import dev.paddock.spi.Invalidation;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/** Gives the simulation the real relay and delivery, which are private to this package. */
+@NullMarked
+public final class SimulatedOutbox {
+  private final SimulatedOutboxTable table;
+  private final OutboxRelay relay;
+
+  /** Uses the default poll interval. */
+  public SimulatedOutbox(SimulatedOutboxTable table, Paddock paddock, Duration retention) {
+    this.table = table;
+    relay =
+        new OutboxRelay(
+            "simulation", table, paddock.invalidator(), null, retention, Duration.ofMillis(500));
+  }
+
+  public void start() throws SQLException {
+    relay.start();
+  }
+
+  public OutboxState state() {
+    return relay.state();
+  }
+
+  public void close() {
+    relay.close();
+  }
+
+  /** Inserts rows, which have their ids now but stay invisible until the commit. */
+  public Transaction insert(List<Invalidation> invalidations) {
+    return new Transaction(
+        invalidations.stream().map(each -> relay.newRow(new OutboxMessage(each, null))).toList());
+  }
+
+  /** Rolls back unless it is committed. */
+  public final class Transaction {
+    private final List<OutboxRow> rows;
+    private final long createdAt = relay.nowMillis();
+
+    private Transaction(List<OutboxRow> rows) {
+      this.rows = rows;
+    }
+
+    public void commit() {
+      rows.forEach(row -> table.add(row, createdAt));
+    }
+
+    /** Returns whether Redis confirmed every row. */
+    public CompletableFuture<Boolean> afterCommit() {
+      return relay.delivery.deliver(rows).thenApply(confirmed -> confirmed == rows.size());
+    }
+  }
+}

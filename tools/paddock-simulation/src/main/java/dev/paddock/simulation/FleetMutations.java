@@ -1,0 +1,121 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.Mutation.ENGINE;
+import static dev.paddock.simulation.Mutation.REDIS;
+
+import java.util.List;
+
+/** Mutations of tag markers, the replay queue, the outbox and load limits. */
+final class FleetMutations {
+  private static final String JDBC = "paddock-jdbc/src/main/java/dev/paddock/jdbc/";
+  private static final String QUEUE = "paddock-core/src/main/java/dev/paddock/spi/ReplayQueue.java";
+
+  private FleetMutations() {}
+
+  static List<Mutation> all() {
+    return List.of(
+        Mutation.of(
+            "marker-version-reused",
+            "a marker that is created again revives the values of the evicted one",
+            REDIS + "keep_marker.lua",
+            Worlds.EVICTION,
+            "version = decimal(now, 13) .. decimal(clock[2] % 1000, 3)",
+            "version = '0000000000000001'"),
+        Mutation.of(
+            "marker-lost-in-mid-load",
+            "a tag that is invalidated and evicted during a load goes unnoticed",
+            ENGINE + "entry/MarkerSnapshot.java",
+            Worlds.EVICTION,
+            "log.mayContain(label)",
+            "false"),
+        Mutation.of(
+            "marker-expires-early",
+            "a marker expires before a value with a long TTL",
+            REDIS + "keep_marker.lua",
+            Worlds.EVICTION,
+            "elseif ttl_left < minimum then",
+            "elseif false then"),
+        Mutation.of(
+            "read-before-replay",
+            "a process reads a key whose invalidation is still queued",
+            ENGINE + "store/PendingInvalidations.java",
+            Worlds.REPLAY,
+            "queue.contains(new Target(key, false))",
+            "false"),
+        Mutation.of(
+            "queued-tag-ignored",
+            "a process serves a value whose tag invalidation is still queued",
+            ENGINE + "store/PendingInvalidations.java",
+            Worlds.REPLAY,
+            "!queuedTags(tags).isEmpty()",
+            "false"),
+        Mutation.of(
+            "replay-only-on-read",
+            "queued invalidations are not retried in the background",
+            QUEUE,
+            Worlds.REPLAY,
+            "if (needed && timer == null)",
+            "if (false)"),
+        Mutation.of(
+            "overflow-forgotten",
+            "an invalidation that does not fit into the queue is forgotten",
+            ENGINE + "store/DroppedKeys.java",
+            Worlds.REPLAY,
+            "droppedAt == 0",
+            "true"),
+        Mutation.of(
+            "outbox-skips-late-commits",
+            "the relay assumes that rows commit in the order of their ids",
+            JDBC + "OutboxRelay.java",
+            Worlds.OUTBOX,
+            "boolean full = rows.size() == OutboxStore.BATCH;",
+            "boolean full = false; if (state == OutboxRow.NEW) rows = rows.stream()"
+                + ".filter(row -> row.dueAt() > dueBy - writerMillis).toList();"),
+        Mutation.of(
+            "outbox-never-repeats",
+            "delivered rows are not repeated after Redis has lost writes",
+            JDBC + "OutboxRelay.java",
+            Worlds.OUTBOX,
+            "OutboxRow.stateOf(generation) == head.state()",
+            "true"),
+        Mutation.of(
+            "outbox-without-retention",
+            "a row is deleted as soon as it is delivered",
+            JDBC + "OutboxRelay.java",
+            Worlds.OUTBOX,
+            "retention.toMillis()",
+            "0"),
+        Mutation.of(
+            "held-permits-free",
+            "permits that a process holds are granted again",
+            REDIS + "permits.lua",
+            Worlds.LIMIT,
+            "free = free - p.held",
+            ""),
+        Mutation.of(
+            "dead-holder-keeps-permits",
+            "a dead process's permits outlast its lease",
+            REDIS + "permits.lua",
+            Worlds.LIMIT,
+            "if p.renewed + p.lease > now then",
+            "if p.renewed + 2 * p.lease > now then"),
+        Mutation.of(
+            "fallback-takes-all",
+            "without Redis, each process uses the whole limit",
+            ENGINE + "load/PermitLease.java",
+            Worlds.LIMIT,
+            "allowed = share();",
+            "allowed = limit.permits();"),
+        Mutation.of(
+            "permit-lent-twice",
+            "parallel nested loads all borrow the same permit",
+            ENGINE + "load/Permit.java",
+            Worlds.LIMIT,
+            " && users.peekLast() == lender",
+            ""));
+  }
+}

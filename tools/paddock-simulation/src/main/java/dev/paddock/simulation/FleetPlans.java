@@ -1,0 +1,105 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** The operations and faults of each {@link FleetWorld}. */
+final class FleetPlans {
+  private static final Kind[] READS_AND_WRITES = {
+    Kind.GET,
+    Kind.GET,
+    Kind.GET_MANY,
+    Kind.GET_MANY,
+    Kind.GET_ALL,
+    Kind.GET_ALL,
+    Kind.GET_IF_PRESENT,
+    Kind.LOOKUP,
+    Kind.REFRESH,
+    Kind.INVALIDATE,
+    Kind.INVALIDATE_ALL,
+    Kind.INVALIDATE_TAG,
+    Kind.INVALIDATE_TAG,
+    Kind.CLEAR,
+    Kind.PUT,
+    Kind.EXPIRE
+  };
+  private static final Kind[] TRANSACTIONS =
+      Stream.of(READS_AND_WRITES)
+          .map(kind -> kind == Kind.PUT || kind == Kind.EXPIRE ? Kind.GET_MANY : kind)
+          .toArray(Kind[]::new);
+  private static final Kind[] OUTAGES = {
+    Kind.SERVER_DOWN, Kind.PARTITION, Kind.ONE_WAY, Kind.READONLY, Kind.OOM
+  };
+
+  private FleetPlans() {}
+
+  /** Half of the plans have only the faults that their world is about. */
+  static Plan draw(Worlds kind, SplittableRandom random) {
+    Kind[] faults = random.nextBoolean() ? CachePlans.TAG_FAULTS : new Kind[0];
+    Plan plan =
+        Plan.draw(
+            random,
+            kind == Worlds.OUTBOX ? TRANSACTIONS : READS_AND_WRITES,
+            faults,
+            FleetWorld.PROCESSES,
+            1);
+    plan = add(plan, random, random.nextInt(2), Kind.CLOSE);
+    plan =
+        switch (kind) {
+          case EVICTION ->
+              add(evictingNewMarkers(plan, random), random, random.nextInt(8), Kind.EVICTION);
+          case OUTBOX ->
+              add(
+                  add(plan, random, random.nextInt(3), OUTAGES),
+                  random,
+                  random.nextInt(2, 6),
+                  Kind.CRASH_AFTER_COMMIT,
+                  Kind.ROLLED_BACK,
+                  Kind.ROLLED_BACK,
+                  Kind.DATABASE_DOWN);
+          case LIMIT ->
+              add(plan, random, random.nextInt(3), Kind.KILL, Kind.LONG_LOAD, Kind.FAILING_LOAD);
+          default -> add(plan, random, random.nextInt(1, 5), OUTAGES);
+        };
+    return random.nextBoolean() ? inBursts(plan, random.nextInt(5, 200)) : plan;
+  }
+
+  /** Follows tag invalidations with an eviction, soon enough to happen within the same load. */
+  private static Plan evictingNewMarkers(Plan plan, SplittableRandom random) {
+    Plan result = plan;
+    for (Step step : plan.steps()) {
+      if (step.kind() == Kind.INVALIDATE_TAG && random.nextInt(4) > 0) {
+        result = result.with(step.atMicros() + random.nextLong(50_000), Kind.EVICTION, 0, 0, 0);
+      }
+    }
+    return result;
+  }
+
+  /** Squeezes the steps of each half second together, so that they race within a round trip. */
+  private static Plan inBursts(Plan plan, int factor) {
+    return new Plan(
+        plan.steps().stream()
+            .map(step -> step.delayed(-(step.atMicros() % 500_000) * (factor - 1) / factor))
+            .toList());
+  }
+
+  private static Plan add(Plan plan, SplittableRandom random, int count, Kind... kinds) {
+    long length = plan.steps().get(plan.steps().size() - 1).atMicros();
+    for (int i = 0; i < count; i++) {
+      Kind kind = kinds[random.nextInt(kinds.length)];
+      int who = Plan.isOfServer(kind) ? 0 : random.nextInt(FleetWorld.PROCESSES);
+      plan =
+          plan.with(
+              random.nextLong(length + 400_000),
+              kind,
+              who,
+              random.nextInt(1_000),
+              random.nextLong(length / 2));
+    }
+    return plan;
+  }
+}

@@ -1,0 +1,127 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.Cache;
+import dev.paddock.CallOptions;
+import dev.paddock.Paddock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Invalidations under eviction (I16) and outages (I17). A write binds its own process as soon as
+ * the call ends, even with an error. It binds the others once it has succeeded, or after recovery.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
+final class InvalidationWorld extends FleetWorld {
+  private static final Duration RECOVERY = Duration.ofSeconds(5);
+
+  private final Invariant invariant;
+  private final Source source;
+  private final List<Queued> queued = new ArrayList<>();
+
+  /** A write that its process still has to replay. */
+  private record Queued(Pod pod, SourceRow row, Truth.Begun begun, long version) {}
+
+  InvalidationWorld(Setup setup, boolean traced, Invariant invariant) {
+    super(setup, traced);
+    this.invariant = invariant;
+    source = new Source(this, invariant);
+    if (random.nextBoolean()) {
+      // Notifications would hide what Redis has lost.
+      network.dropHints();
+    }
+  }
+
+  @Override
+  void build(Pod pod, Paddock paddock) {
+    pod.caches.add(source.build(pod, paddock.cache("c", codec)));
+  }
+
+  @Override
+  void perform(Pod pod, Step step) {
+    Cache<String, String> cache = pod.cache();
+    Source.Change change = source.changeOf(step);
+    SourceRow row = change.rows().get(0);
+    switch (change.kind()) {
+      case INVALIDATE -> write(pod, change, () -> cache.invalidateAsync(row.key));
+      case INVALIDATE_ALL -> write(pod, change, () -> cache.invalidateAllAsync(change.keys()));
+      case INVALIDATE_TAG -> write(pod, change, () -> cache.invalidateTagAsync(change.tag()));
+      case CLEAR -> write(pod, change, cache::clearAsync);
+      case PUT -> write(pod, change, () -> put(cache, row));
+      // Promises nothing here, but must not weaken a queued invalidation of the key.
+      case EXPIRE -> pod.call("expire " + row.key, cache.expireAsync(row.key));
+      default -> source.read(pod, step);
+    }
+    if (cache.queuedInvalidations() > cache.configuration().maxQueuedInvalidations()) {
+      violate(Invariant.I17, pod.name + " has queued more invalidations than its limit");
+    }
+  }
+
+  private CompletableFuture<@Nullable Void> put(Cache<String, String> cache, SourceRow row) {
+    Truth.Begun put = row.truth.beginPut();
+    CallOptions<String, String> options =
+        settings.tagged ? cache.options().tags(row.tags.toArray(String[]::new)) : cache.options();
+    // A failed put may still arrive, until its deadline.
+    return cache
+        .putAsync(row.key, row.value(), options)
+        .whenComplete(
+            (nothing, error) ->
+                clockwork.after(
+                    error == null ? 0 : Duration.ofSeconds(4).toNanos(),
+                    () -> row.truth.forgetPut(put)));
+  }
+
+  /** Changes the rows in the source, and then tells the cache. */
+  private void write(
+      Pod pod, Source.Change change, Supplier<CompletableFuture<@Nullable Void>> send) {
+    source.apply(change);
+    int queuedBefore = pod.queued;
+    boolean lenient = pod.cache().configuration().returnWhenQueued();
+    CompletableFuture<@Nullable Void> done = pod.call(change.toString(), send.get());
+    for (SourceRow row : change.rows()) {
+      Truth.Begun begun = row.truth.begin();
+      done.whenComplete(
+          (nothing, error) -> {
+            long version = row.truth.certain(begun);
+            row.raiseOwnFloor(pod, begun, version);
+            if (error == null && !(lenient && pod.queued > queuedBefore)) {
+              clockwork.after(
+                  lag(pod, change.byTag()).toNanos(), () -> row.truth.raise(begun, version));
+            } else if (error == null || !pod.dropped) {
+              queued.add(new Queued(pod, row, begun, version));
+            }
+            if (pods.contains(pod) && random.nextInt(4) == 0) {
+              source.get(pod, row, pod.cache().options());
+            }
+          });
+    }
+  }
+
+  @Override
+  void forgot(int server, boolean rolledBack) {
+    if (rolledBack) {
+      source.rows.forEach(SourceRow::redisRolledBack);
+    }
+  }
+
+  @Override
+  void checkRecovery(long healedNanos) {
+    pause(RECOVERY.plus(lag(pods.get(0), settings.tagged)));
+    for (Queued write : queued) {
+      if (pods.contains(write.pod)) {
+        write.row.truth.raise(write.begun, write.version);
+      }
+    }
+    source.readAll(pods);
+    if (invariant == Invariant.I16 && !isOver()) {
+      new MarkerLifetimes(this).check();
+    }
+  }
+}

@@ -1,0 +1,152 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.AsyncLoader;
+import dev.paddock.Cache;
+import dev.paddock.testkit.RequestFate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks, after the faults of a run, one way in which a load limit must let loads through (I20).
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
+final class LimitProgress {
+  private static final Duration QUERY = Duration.ofMillis(20);
+
+  private final LimitWorld world;
+  private final int permits;
+  private int keys;
+
+  LimitProgress(LimitWorld world) {
+    this.world = world;
+    permits = world.limit.permits();
+  }
+
+  void check() {
+    // Every process learns of the others, and the limit recovers from any loss of its record.
+    world.pods.forEach(pod -> get(pod, QUERY));
+    world.awaitAnswers();
+    world.pause(Duration.ofSeconds(3));
+    switch (world.random.nextInt(5)) {
+      case 0 -> coldStart();
+      case 1 -> deadHolder();
+      case 2 -> nestedLoads();
+      case 3 -> foregroundFirst();
+      default -> outage();
+    }
+    world.awaitAnswers();
+  }
+
+  private void coldStart() {
+    int rounds = 10 * FleetWorld.PROCESSES;
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    for (int i = 0; i < rounds * permits; i++) {
+      calls.add(get(world.pods.get(i % FleetWorld.PROCESSES), QUERY));
+    }
+    expect(
+        calls,
+        QUERY.multipliedBy(rounds * 100L).dividedBy(80),
+        "a cold start at 80% of the limit's throughput");
+  }
+
+  private void deadHolder() {
+    IntStream.range(0, permits).forEach(i -> get(world.pods.get(0), Duration.ofSeconds(10)));
+    world.pause(world.draws.millis(50, 1_500));
+    world.kill(0);
+    expect(
+        List.of(get(world.pods.get(1), QUERY)),
+        world.limit.leaseTime().plusMillis(100),
+        "a load that needs a dead process's permit");
+  }
+
+  /** Every permit goes to a load that needs a key which may be queued in another process. */
+  private void nestedLoads() {
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    for (int i = 0; i <= permits; i++) {
+      Pod pod = world.pods.get(world.random.nextInt(FleetWorld.PROCESSES));
+      String inner = "shared" + i % 2;
+      calls.add(
+          get(
+              pod,
+              "key" + ++keys,
+              (key, context) ->
+                  world
+                      .query(pod, key, QUERY, false, () -> get(pod, inner, loader(pod, QUERY)))
+                      .<@Nullable String>thenApply(done -> key)));
+    }
+    world.pause(QUERY.dividedBy(2));
+    calls.add(get(world.pods.get(0), "shared0", loader(world.pods.get(0), QUERY)));
+    expect(calls, Duration.ofSeconds(2), "nested loads");
+  }
+
+  /** A caller must not wait for another process's backlog, nor for anyone's refreshes. */
+  private void foregroundFirst() {
+    Duration slow = Duration.ofMillis(200);
+    Pod busy = world.pods.get(0);
+    Cache<String, String> cache = busy.caches.get(LimitWorld.PLAIN);
+    boolean refreshes = world.random.nextBoolean();
+    for (int i = 0; i < 6 * permits; i++) {
+      if (refreshes) {
+        busy.call("refresh", cache.refresh("key" + ++keys, loader(busy, slow)));
+      } else {
+        get(busy, slow);
+      }
+    }
+    world.pause(QUERY);
+    Pod caller = world.pods.get(refreshes ? world.random.nextInt(2) : 1);
+    expect(
+        List.of(get(caller, QUERY)),
+        slow.multipliedBy(3),
+        "a load behind " + (refreshes ? "refreshes" : "another process's backlog"));
+  }
+
+  private void outage() {
+    Duration length = Duration.ofSeconds(2);
+    world.count.takePeak();
+    world.count.exemptFor(length);
+    world.server().setInterceptor(request -> RequestFate.NOT_SENT);
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    world.pods.forEach(
+        pod -> IntStream.rangeClosed(0, permits).forEach(i -> calls.add(get(pod, QUERY))));
+    expect(calls, length, "loads without Redis");
+    int peak = world.count.takePeak();
+    // Each process needs at least one permit.
+    if (peak > Math.max(permits, FleetWorld.PROCESSES)) {
+      world.violate(
+          Invariant.I19, "without Redis, the shares of " + permits + " permits add up to " + peak);
+    }
+    world.server().setInterceptor(request -> RequestFate.DELIVERED);
+  }
+
+  private void expect(List<CompletableFuture<?>> calls, Duration limit, String what) {
+    CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
+    if (!world.within(limit, all::isDone) || all.isCompletedExceptionally()) {
+      world.violate(Invariant.I20, what + " did not succeed within " + limit.toMillis() + " ms");
+    }
+  }
+
+  private CompletableFuture<?> get(Pod pod, Duration time) {
+    return get(pod, "key" + ++keys, loader(pod, time));
+  }
+
+  private static CompletableFuture<?> get(Pod pod, String key, AsyncLoader<String, String> loader) {
+    return pod.call("get " + key, pod.caches.get(LimitWorld.PLAIN).getAsync(key, loader));
+  }
+
+  private AsyncLoader<String, String> loader(Pod pod, Duration time) {
+    return (key, context) ->
+        world
+            .query(pod, key, time, false, () -> completedFuture(key))
+            .<@Nullable String>thenApply(done -> key);
+  }
+}

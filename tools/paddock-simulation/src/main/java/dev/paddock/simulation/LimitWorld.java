@@ -1,0 +1,184 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.AsyncBulkLoader;
+import dev.paddock.AsyncLoader;
+import dev.paddock.Cache;
+import dev.paddock.CallOptions;
+import dev.paddock.LoadLimit;
+import dev.paddock.Paddock;
+import dev.paddock.testkit.RedisRequest;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Three caches that share a fleet-wide load limit. Loads of the first may read the second. */
+@SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
+final class LimitWorld extends FleetWorld {
+  private static final int OUTER = 0;
+  private static final int INNER = 1;
+
+  /** The cache without drawn options. */
+  static final int PLAIN = 2;
+
+  final LoadLimit limit;
+  final LoadCount count;
+  private final int keys;
+  private final boolean nesting;
+
+  LimitWorld(Setup setup, boolean traced) {
+    super(setup, traced);
+    limit =
+        new LoadLimit(
+            "source",
+            random.nextInt(1, random.nextBoolean() ? 3 : 7),
+            random.nextBoolean() ? LoadLimit.DEFAULT_LEASE_TIME : draws.millis(200, 1_000));
+    count = new LoadCount(this, limit);
+    keys = random.nextBoolean() ? 8 : 1_000;
+    nesting = random.nextInt(4) > 0;
+  }
+
+  @Override
+  void build(Pod pod, Paddock paddock) {
+    for (int level : List.of(OUTER, INNER)) {
+      Cache<String, String> cache =
+          settings.build(
+              paddock.<String, String>cache("c" + level, codec).loadLimit(limit),
+              loader(pod, level),
+              bulkLoader(pod, level));
+      // A disabled cache, like a bypassed call, is outside the limit.
+      cache.setEnabled(true);
+      pod.caches.add(cache);
+    }
+    pod.caches.add(
+        paddock
+            .<String, String>cache("plain", codec)
+            .negativeTimeToLive(Duration.ZERO)
+            .loadLimit(limit)
+            .build());
+  }
+
+  @Override
+  void perform(Pod pod, Step step) {
+    int level = step.amount() % 3 == 0 ? INNER : OUTER;
+    Cache<String, String> cache = pod.caches.get(level);
+    String key = key(level);
+    switch (step.kind()) {
+      case GET_MANY -> IntStream.range(0, 3).forEach(i -> get(pod, level));
+      case GET_ALL -> {
+        List<String> some = List.of(key, key(level), key(level));
+        pod.call("get " + some, cache.tryGetAllAsync(some, bulkLoader(pod, level), options(cache)));
+      }
+      case REFRESH -> pod.call("refresh " + key, cache.refresh(key, loader(pod, level)));
+      case EXPIRE -> pod.call("expire " + key, cache.expireAsync(key));
+      case INVALIDATE, CLEAR ->
+          pod.call(
+              step.kind().shown() + " " + key,
+              step.kind() == Kind.CLEAR && settings.tagged
+                  ? cache.clearAsync()
+                  : cache.invalidateAsync(key));
+      default -> get(pod, level);
+    }
+  }
+
+  /** Few inner keys are in demand at a time, so nested loads wait for other processes. */
+  private String key(int level) {
+    return level == OUTER
+        ? "outer" + random.nextInt(keys)
+        : "inner" + clockwork.now() / 1_000_000_000 + "-" + random.nextInt(2);
+  }
+
+  private CallOptions<String, String> options(Cache<String, String> cache) {
+    CallOptions<String, String> drawn = settings.drawCall(cache.options());
+    return drawn.isBypassed() ? cache.options() : drawn;
+  }
+
+  private CompletableFuture<@Nullable String> get(Pod pod, int level) {
+    Cache<String, String> cache = pod.caches.get(level);
+    String key = key(level);
+    boolean own = cache.configuration().bulkLoader() != null && random.nextBoolean();
+    return pod.call(
+        "get " + key,
+        own ? cache.getAsync(key) : cache.getAsync(key, loader(pod, level), options(cache)));
+  }
+
+  private AsyncLoader<String, String> loader(Pod pod, int level) {
+    return (key, context) -> load(pod, level, key).<@Nullable String>thenApply(done -> key);
+  }
+
+  private AsyncBulkLoader<String, String> bulkLoader(Pod pod, int level) {
+    return (wanted, context) ->
+        load(pod, level, wanted.toString())
+            .thenApply(
+                done -> {
+                  Map<String, String> found = new HashMap<>();
+                  wanted.forEach(key -> found.put(key, key));
+                  return found;
+                });
+  }
+
+  private CompletableFuture<?> load(Pod pod, int level, String what) {
+    Duration time = draws.millis(1, strikes(Kind.LONG_LOAD) ? 4_000 : 200);
+    return query(
+        pod,
+        what,
+        time,
+        nesting && level == INNER,
+        () -> {
+          if (strikes(Kind.FAILING_LOAD)) {
+            return CompletableFuture.failedFuture(new IllegalStateException("no source"));
+          }
+          int nested = nesting && level == OUTER ? random.nextInt(3) : 0;
+          return CompletableFuture.allOf(
+              IntStream.range(0, nested)
+                  .mapToObj(i -> get(pod, INNER))
+                  .toArray(CompletableFuture[]::new));
+        });
+  }
+
+  /** The body of a loader: queries the source, and then runs the rest of the load. */
+  CompletableFuture<?> query(
+      Pod pod, String what, Duration time, boolean nested, Supplier<CompletableFuture<?>> rest) {
+    LoadCount.Load load = count.begin(pod, what, time, nested);
+    var scope = LoadLimit.currentScope();
+    CompletableFuture<Boolean> queried = new CompletableFuture<>();
+    clockwork.after(
+        time.toNanos(),
+        () -> pod.machine.receive(() -> scope.execute(() -> queried.complete(true))));
+    return queried.thenCompose(done -> rest.get()).whenComplete((done, error) -> load.end());
+  }
+
+  @Override
+  void executed(RedisRequest request) {
+    if (Texts.name(request).equals("PERMITS")) {
+      for (Pod pod : pods) {
+        if (pod.client.equals(request.client())) {
+          count.reported(pod, Long.parseLong(Texts.arg(request, 0).split(" ", 3)[1]));
+        }
+      }
+    }
+  }
+
+  @Override
+  void forgot(int server, boolean rolledBack) {
+    count.permitsLost();
+  }
+
+  @Override
+  void checkRecovery(long healedNanos) {
+    pause(Duration.ofSeconds(10));
+    within(Duration.ofMinutes(1), count::isIdle);
+    // A per-process limit would be the bottleneck instead.
+    if (!isOver() && !draws.used().contains("Builder.maxConcurrentLoads")) {
+      new LimitProgress(this).check();
+    }
+  }
+}

@@ -1,0 +1,140 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.LoadLimit;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Counts the queries that the source is running (I19). A load is exempt only if a permit may have
+ * been lost: its process went a lease without reaching Redis, or Redis lost its data.
+ */
+final class LoadCount {
+  private final FleetWorld world;
+  private final LoadLimit limit;
+  private final boolean faulty;
+  private final List<Load> loads = new ArrayList<>();
+  private final Map<Pod, Renewal> renewals = new HashMap<>();
+  private long exemptUntilNanos = -1;
+  private int peak;
+
+  private record Renewal(long sequence, long nanos) {}
+
+  /** One loader call: a query, and then possibly a wait for nested loads. */
+  final class Load {
+    private final Pod pod;
+    private final String what;
+    private final long queryEndsNanos;
+    private final long abandonedNanos;
+    private boolean exempt;
+
+    private Load(Pod pod, String what, Duration query) {
+      this.pod = pod;
+      this.what = what;
+      queryEndsNanos = world.clockwork.now() + query.toNanos();
+      // A load that hangs loses its permit after three times maxLoadTime, on a drifting clock.
+      abandonedNanos =
+          world.clockwork.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
+    }
+
+    void end() {
+      loads.remove(this);
+    }
+
+    @Override
+    public String toString() {
+      return what + " of " + pod.name;
+    }
+  }
+
+  LoadCount(FleetWorld world, LoadLimit limit) {
+    this.world = world;
+    this.limit = limit;
+    faulty =
+        Stream.of(
+                Kind.SLOW,
+                Kind.LOST_REQUEST,
+                Kind.LOST_REPLY,
+                Kind.BROKEN,
+                Kind.PARTITION,
+                Kind.ONE_WAY,
+                Kind.FREEZE,
+                Kind.SERVER_DOWN,
+                Kind.RESTART,
+                Kind.RESTART_LOST,
+                Kind.ROLLED_BACK,
+                Kind.READONLY)
+            .anyMatch(world.plan::has);
+  }
+
+  Load begin(Pod pod, String what, Duration query, boolean nested) {
+    long now = world.clockwork.now();
+    exemptLapsed();
+    Load load = new Load(pod, what, query);
+    boolean alone = !pod.paddock().loadLimits().get(0).coordinated();
+    // A nested load may run on the permit of an exempt one.
+    load.exempt =
+        now <= exemptUntilNanos
+            || (faulty && alone)
+            || (nested && loads.stream().anyMatch(other -> other.exempt));
+
+    loads.add(load);
+    List<Load> running = loads.stream().filter(each -> each.queryEndsNanos > now).toList();
+    peak = Math.max(peak, running.size());
+    List<Load> counted = running.stream().filter(each -> !each.exempt).toList();
+    pod.trace(() -> "queries " + what + " for " + query.toMillis() + " ms; counted: " + counted);
+    if (counted.size() > limit.permits()) {
+      world.violate(
+          Invariant.I19, "the limit is " + limit.permits() + ", but the source runs " + counted);
+    }
+    return load;
+  }
+
+  /** Redis has executed a report of this process. A repeated or overtaken one renews nothing. */
+  void reported(Pod pod, long sequence) {
+    exemptLapsed();
+    renewals.merge(
+        pod,
+        new Renewal(sequence, world.clockwork.now()),
+        (old, next) -> next.sequence > old.sequence ? next : old);
+  }
+
+  private void exemptLapsed() {
+    long now = world.clockwork.now();
+    loads.removeIf(load -> load.pod.machine.isDead());
+    for (Load load : loads) {
+      Renewal last = renewals.get(load.pod);
+      boolean lapsed = last == null || now - last.nanos > limit.leaseTime().toNanos() * 98 / 100;
+      load.exempt |=
+          now > load.abandonedNanos || (lapsed && (faulty || !world.pods.contains(load.pod)));
+    }
+  }
+
+  /** Redis has lost its permits, which their holders may use for one more lease. */
+  void permitsLost() {
+    exemptFor(limit.leaseTime());
+  }
+
+  void exemptFor(Duration time) {
+    loads.forEach(load -> load.exempt = true);
+    exemptUntilNanos = world.clockwork.now() + time.toNanos();
+  }
+
+  boolean isIdle() {
+    return loads.stream().allMatch(load -> load.pod.machine.isDead());
+  }
+
+  /** The most queries at once since the last call, exempt or not. */
+  int takePeak() {
+    int taken = peak;
+    peak = 0;
+    return taken;
+  }
+}

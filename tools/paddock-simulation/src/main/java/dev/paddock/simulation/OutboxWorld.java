@@ -1,0 +1,170 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Paddock;
+import dev.paddock.jdbc.SimulatedOutbox;
+import dev.paddock.jdbc.SimulatedOutboxTable;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Writers that invalidate only through the outbox (I18). Transactions commit out of order or roll
+ * back, writers die right after a commit, and Redis loses writes that it has confirmed.
+ */
+final class OutboxWorld extends FleetWorld {
+  private static final Duration RECOVERY = Duration.ofSeconds(5);
+
+  /** Longer than any rollback reaches. */
+  private static final Duration RETENTION = Duration.ofSeconds(8);
+
+  private final Source source = new Source(this, Invariant.I18);
+  private final Map<Pod, SimulatedOutbox> outboxes = new HashMap<>();
+  private final SimulatedOutboxTable table;
+
+  /** The processes from this slot on relay rows of a cache that they have not built. */
+  private final int users;
+
+  private long databaseUpNanos;
+
+  /** When the last transaction committed. */
+  private long committedNanos;
+
+  OutboxWorld(Setup setup, boolean traced) {
+    super(setup, traced);
+    users = random.nextInt(3) == 0 ? PROCESSES - 1 : PROCESSES;
+    long origin = Machine.WALL_START_MILLIS + random.nextLong(-3_600_000, 3_600_000);
+    table =
+        new SimulatedOutboxTable(() -> origin + clockwork.now() / 1_000_000, this::isDatabaseDown);
+  }
+
+  private boolean isDatabaseDown() {
+    return clockwork.now() < databaseUpNanos;
+  }
+
+  @Override
+  void build(Pod pod, Paddock paddock) {
+    SimulatedOutbox outbox = new SimulatedOutbox(table, paddock, RETENTION);
+    try {
+      outbox.start();
+    } catch (SQLException e) {
+      pod.machine.schedule(() -> build(pod, paddock), Duration.ofMillis(200).toNanos());
+      return;
+    }
+    outboxes.put(pod, outbox);
+    pod.caches.add(source.build(pod, paddock.cache(pod.slot < users ? "c" : "other", codec)));
+  }
+
+  private SimulatedOutbox outbox(Pod pod) {
+    return requireNonNull(outboxes.get(pod));
+  }
+
+  @Override
+  void perform(Pod pod, Step step) {
+    if (pod.slot >= users) {
+      return;
+    }
+    switch (step.kind()) {
+      case INVALIDATE, INVALIDATE_ALL, INVALIDATE_TAG, CLEAR -> update(pod, step);
+      default -> source.read(pod, step);
+    }
+  }
+
+  private void update(Pod pod, Step step) {
+    Source.Change change = source.changeOf(step);
+    Invalidator invalidator = pod.paddock().invalidator();
+    List<Invalidation> invalidations =
+        switch (change.kind()) {
+          case CLEAR -> List.of(invalidator.ofAll(pod.cache()));
+          case INVALIDATE_TAG -> List.of(invalidator.ofTag(pod.cache(), change.tag()));
+          default ->
+              change.keys().stream().map(key -> invalidator.ofKey(pod.cache(), key)).toList();
+        };
+    SimulatedOutbox.Transaction transaction = outbox(pod).insert(invalidations);
+    pod.trace(() -> "inserts " + change);
+    pod.unanswered++;
+    pod.machine.schedule(
+        () -> {
+          pod.unanswered--;
+          if (isDatabaseDown() || random.nextInt(8) == 0) {
+            pod.trace(() -> "rolls back " + change);
+          } else {
+            commit(pod, change, transaction);
+          }
+        },
+        draws.millis(1, random.nextInt(4) == 0 ? 3_000 : 20).toNanos());
+  }
+
+  private void commit(Pod pod, Source.Change change, SimulatedOutbox.Transaction transaction) {
+    source.apply(change);
+    transaction.commit();
+    committedNanos = clockwork.now();
+    if (pods.contains(pod) && random.nextDouble() < 3 * plan.rate(Kind.CRASH_AFTER_COMMIT)) {
+      injected.merge(Kind.CRASH_AFTER_COMMIT, 1L, Long::sum);
+      pod.trace(() -> "dies after committing " + change);
+      kill(pod.slot);
+      return;
+    }
+    CompletableFuture<Boolean> delivered = pod.call("deliver " + change, transaction.afterCommit());
+    for (SourceRow row : change.rows()) {
+      Truth.Begun begun = row.truth.begin();
+      var unused =
+          delivered.thenAccept(
+              confirmed -> {
+                row.raiseOwnFloor(pod, begun, begun.version());
+                if (confirmed) {
+                  clockwork.after(
+                      lag(pod, change.byTag()).toNanos(), () -> row.truth.returned(begun));
+                }
+              });
+    }
+  }
+
+  @Override
+  void suffer(Step step) {
+    if (step.kind() == Kind.DATABASE_DOWN) {
+      databaseUpNanos = Math.max(databaseUpNanos, clockwork.now() + step.spanMicros() * 1_000);
+    }
+    super.suffer(step);
+  }
+
+  @Override
+  void close(Pod pod) {
+    outbox(pod).close();
+    super.close(pod);
+  }
+
+  @Override
+  void forgot(int server, boolean rolledBack) {
+    if (rolledBack) {
+      source.rows.forEach(SourceRow::redisRolledBack);
+    }
+  }
+
+  @Override
+  void checkRecovery(long healedNanos) {
+    long recovered = Math.max(healedNanos, Math.max(committedNanos, databaseUpNanos));
+    pause(RECOVERY.minusNanos(clockwork.now() - recovered));
+    source.rows.forEach(row -> row.truth.returned(row.truth.begin()));
+    source.readAll(pods.subList(0, users));
+    if (!within(RETENTION.plus(RECOVERY), () -> table.size() == 0)) {
+      violate(Invariant.I12, table.size() + " outbox rows outlive their retention");
+    }
+    for (Pod pod : pods) {
+      if (!within(RECOVERY, () -> outbox(pod).state().backlog() == 0)) {
+        violate(Invariant.I18, pod.name + " reports a backlog for an empty table");
+      }
+      outbox(pod).close();
+    }
+  }
+}

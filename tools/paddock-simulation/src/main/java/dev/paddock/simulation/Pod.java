@@ -1,0 +1,142 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheEvent;
+import dev.paddock.Paddock;
+import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.RedisTransport;
+import dev.paddock.spi.StoreFactory;
+import dev.paddock.spi.StoreOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One process of a {@link FleetWorld}, from its start to its death. */
+final class Pod {
+  private static final Set<String> READS = Set.of("GET", "MGET", "RAISE", "GET_OR_ACQUIRE");
+
+  final int slot;
+  final String name;
+  final Machine machine;
+
+  /** Empty until the process has connected. */
+  final List<Cache<String, String>> caches = new ArrayList<>();
+
+  /** When a read last went without Redis, and so may have missed another process's write. */
+  long degradedNanos = -1;
+
+  /** How many failed invalidations it has queued, or had no room for. */
+  int queued;
+
+  /** Whether it has reported an invalidation that it will not replay. */
+  boolean dropped;
+
+  /** The name of its connection. */
+  String client = "";
+
+  int unanswered;
+  private final FleetWorld world;
+  private @Nullable RedisTransport connection;
+  private @Nullable Paddock paddock;
+
+  Pod(FleetWorld world, int slot) {
+    this.world = world;
+    this.slot = slot;
+    name = "process" + slot;
+    machine = world.newMachine();
+  }
+
+  Cache<String, String> cache() {
+    return caches.get(0);
+  }
+
+  Paddock paddock() {
+    return requireNonNull(paddock);
+  }
+
+  boolean isOpen() {
+    return !caches.isEmpty();
+  }
+
+  void open() {
+    if (machine.isDead()) {
+      return;
+    }
+    client = world.connectionName(slot);
+    RedisTransport raw = world.server().connect(client, world.networkEnvironment());
+    connection = raw;
+    StoreOptions options = new StoreOptions(Duration.ofSeconds(2), world.settings.commandTimeout);
+    RedisFillStore.openAsync(new Wire(machine, raw), machine, options)
+        .whenComplete(
+            (store, error) -> {
+              if (store == null) {
+                raw.close();
+                machine.schedule(this::open, Duration.ofMillis(200).toNanos());
+              } else {
+                machine.receive(() -> build((environment, unused) -> store));
+              }
+            });
+  }
+
+  private void build(StoreFactory store) {
+    paddock =
+        world.settings.build(
+            Paddock.newBuilder()
+                .store(world.settings.adopted ? AdoptedForm.over(store) : store)
+                .environment(machine)
+                .closeOnShutdown(false)
+                .listener(this::onEvent));
+    world.build(this, paddock);
+  }
+
+  private void onEvent(CacheEvent event) {
+    trace(event::toString);
+    if (event instanceof CacheEvent.OutageServed
+        || (event instanceof CacheEvent.StoreFailed failed && READS.contains(failed.operation()))) {
+      degradedNanos = world.clockwork.now();
+    }
+    if (event instanceof CacheEvent.InvalidationQueued) {
+      queued++;
+    } else if (event instanceof CacheEvent.InvalidationOverflow overflow) {
+      queued++;
+      dropped |= !overflow.cleared();
+    }
+  }
+
+  void trace(Supplier<String> what) {
+    world.trace.add(name, machine, what);
+  }
+
+  /** Traces a call, which must be answered by the end of the run. */
+  <T extends @Nullable Object> CompletableFuture<T> call(String what, CompletableFuture<T> answer) {
+    trace(() -> what);
+    unanswered++;
+    return answer.whenComplete(
+        (value, error) -> {
+          unanswered--;
+          trace(() -> what + " is answered: " + (error == null ? value : error));
+        });
+  }
+
+  void close() {
+    var unused = call("close", paddock().closeAsync());
+  }
+
+  void kill() {
+    machine.kill();
+    if (connection != null) {
+      connection.close();
+    }
+  }
+}

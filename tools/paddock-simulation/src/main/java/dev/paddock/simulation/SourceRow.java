@@ -1,0 +1,42 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** One row of the source, and the oldest version of it that each process may read. */
+final class SourceRow {
+  final String key;
+  final List<String> tags;
+  final Truth truth = new Truth();
+  private final Map<Pod, Long> ownFloors = new HashMap<>();
+
+  SourceRow(String key, String... tags) {
+    this.key = key;
+    this.tags = List.of(tags);
+  }
+
+  String value() {
+    return "v" + truth.version() + "#" + key;
+  }
+
+  /** The oldest version that the process's own writes allow, whether or not Redis has them. */
+  long ownFloor(Pod pod) {
+    return ownFloors.getOrDefault(pod, 0L);
+  }
+
+  void raiseOwnFloor(Pod pod, Truth.Begun write, long version) {
+    if (write.age() == truth.age()) {
+      ownFloors.merge(pod, version, Math::max);
+    }
+  }
+
+  void redisRolledBack() {
+    truth.setBack();
+    ownFloors.clear();
+  }
+}
