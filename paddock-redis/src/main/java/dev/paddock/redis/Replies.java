@@ -64,8 +64,8 @@ final class Replies {
     }
     Replies parts = new Replies(reply.get(0));
     byte[] status = parts.part(STATUS_CHARACTERS, "its status is unknown");
-    long seconds = parts.number(1, SECONDS_DIGITS, "its time is none");
-    long micros = parts.number(1, MICROS_DIGITS, "its time is none");
+    long seconds = parts.number(1, SECONDS_DIGITS, "its time is invalid");
+    long micros = parts.number(1, MICROS_DIGITS, "its time is invalid");
     parts.nowMillis = seconds * 1000 + micros / 1000;
     clock.heardMillis(parts.nowMillis);
     return decoder.decode(status, parts);
@@ -73,15 +73,15 @@ final class Replies {
 
   static AcquireReply acquire(byte[] name, Replies rest, ValueForm form) throws Undecodable {
     AcquireReply.Status status = status(name, AcquireReply.Status.class);
-    byte[] epoch = rest.part(16, "its epoch is none");
+    byte[] epoch = rest.part(16, "its epoch is invalid");
     if (epoch.length != 16 || !Digits.isHex(epoch, 0)) {
-      throw new Undecodable("its epoch is none");
+      throw new Undecodable("its epoch is invalid");
     }
-    long seq = rest.number(10, 10, "its seq is none");
-    long leftMillis = rest.number(16, 16, "its time left is none");
-    byte[] marker = rest.part(1, "its marker is none");
+    long seq = rest.number(10, 10, "its seq is invalid");
+    long leftMillis = rest.number(16, 16, "its remaining time is invalid");
+    byte[] marker = rest.part(1, "its marker is invalid");
     if (marker.length != 1 || (marker[0] != 'U' && marker[0] != '-')) {
-      throw new Undecodable("its marker is none");
+      throw new Undecodable("its marker is invalid");
     }
     return new AcquireReply(
         status,
@@ -103,7 +103,7 @@ final class Replies {
     if (form.decodeAcquired(value) instanceof ReadReply.Found found) {
       return found.entry();
     }
-    throw new Undecodable("its value is none");
+    throw new Undecodable("its value is invalid");
   }
 
   static FillOutcome fill(byte[] status, Replies rest) throws Undecodable {
@@ -133,7 +133,7 @@ final class Replies {
 
   static Long barrier(byte[] status, Replies rest) throws Undecodable {
     status(status, Raise.class);
-    long millis = rest.number(16, 16, "its barrier is none");
+    long millis = rest.number(16, 16, "its invalidation timestamp is invalid");
     rest.end();
     return millis;
   }

@@ -215,7 +215,8 @@ final class CacheInvalidateCommand implements Callable<Integer> {
         && !agreed(
             screen,
             before.key()
-                + " holds no value that Paddock can read, and may be somebody else's. Delete it?")) {
+                + " holds no value that Paddock can read, and may belong to another"
+                + " application. Delete it?")) {
       return told(screen, Outcome.DECLINED, null, "not invalidated");
     }
     if (stale) {
@@ -274,7 +275,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     if (found.tagged()) {
       return told(screen, Outcome.INVALIDATED, null, name + ": " + what + " invalidated");
     }
-    String raised = name + ": a barrier was raised for " + what;
+    String raised = name + ": an invalidation timestamp was set for " + what;
     return !found.some() && found.complete()
         ? told(screen, Outcome.NOTHING_STORED, null, raised + ", but " + found.doubt(cache))
         : told(screen, Outcome.BARRIER_RAISED, null, raised + ". " + unsure(found));
@@ -283,17 +284,17 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   private static String unsure(KeySpace.Found found) {
     String why =
         found.failure() == null
-            ? "which none of the values looked at shows"
-            : "which is not known, for its values could not be looked at (" + found.failure() + ")";
-    return "It counts only if the cache was built with tagLag, "
+            ? "which none of the scanned values shows"
+            : "which is unknown because its values could not be scanned (" + found.failure() + ")";
+    return "It applies only if the cache was built with tagLag, "
         + why
-        + "; else its values are still served: use --all --delete.";
+        + "; otherwise its values are still served: use --all --delete.";
   }
 
   private static String question(String name, KeySpace.Found found) {
     return found.tagged()
         ? "Invalidate all values of " + name + "? Each is loaded again."
-        : "Raise a barrier for all values of " + name + "? " + unsure(found);
+        : "Set an invalidation timestamp for all values of " + name + "? " + unsure(found);
   }
 
   private int deleted(String name, KeySpace keys, Screen screen) throws InterruptedException {
@@ -327,10 +328,10 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       text.append("; ")
           .append(deleted.foreign())
           .append(deleted.foreign() == 1 ? " key was" : " keys were")
-          .append(" left alone: written by somebody else");
+          .append(" skipped: not written by Paddock");
     }
     if (!deleted.complete()) {
-      text.append("; NOT ALL keys were looked at: raise --scan-keys");
+      text.append("; NOT ALL keys were scanned: raise --scan-keys");
     }
     boolean nothing = deleted.values() + deleted.loads() == 0;
     if (nothing && deleted.complete()) {

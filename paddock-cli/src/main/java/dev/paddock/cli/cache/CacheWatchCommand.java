@@ -191,7 +191,7 @@ final class CacheWatchCommand implements Callable<Integer> {
 
     @Override
     public void missed() {
-      offer(told, "connected", "", "messages arrive; those of before may have been missed");
+      offer(told, "connected", "", "subscribed; earlier notifications may have been missed");
     }
   }
 

@@ -170,7 +170,7 @@ record ValueView(
     if (lease.isLive(nowMillis)) {
       long left = lease.deadlineMillis() - nowMillis;
       if (lease.owner() == null) {
-        return "cool-down: after a failed load nobody may load for another " + span(left);
+        return "failure backoff (coolDown): no load may start for another " + span(left);
       }
       return lease.owner()
           + " loads: granted or renewed "
@@ -309,7 +309,7 @@ record ValueView(
 
   private void tags(Screen screen, StoredEntry entry) {
     if (entry.tags().equals(StoredEntry.UNREADABLE_TAGS)) {
-      line(screen, "tags", "can't be read: outdated where barriers are looked at");
+      line(screen, "tags", "unreadable: caches with tagLag treat the value as invalidated");
     } else if (!entry.tags().isEmpty()) {
       line(screen, "tags", String.join(", ", entry.tags()));
     }

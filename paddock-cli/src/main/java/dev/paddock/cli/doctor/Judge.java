@@ -102,8 +102,8 @@ final class Judge {
       fault(
           "role",
           node.address(),
-          "it is loading its data and answers nothing yet",
-          "wait until it has; caches load in each process meanwhile");
+          "it is still loading its data",
+          "wait for it to finish; until then each process loads independently");
     }
     if (node.text("role").isEmpty()) {
       warn(
@@ -169,7 +169,7 @@ final class Judge {
         warn(
             "replica",
             primary.address(),
-            "a primary that is cut off goes on granting leases (min-replicas-to-write 0)",
+            "a partitioned primary keeps granting leases (min-replicas-to-write 0)",
             "set min-replicas-to-write 1 and min-replicas-max-lag, or check fencing tokens"
                 + " at the resource");
       }
@@ -328,13 +328,13 @@ final class Judge {
     }
     long p99 = pings.get((int) Math.ceil(pings.size() * 0.99) - 1);
     String text =
-        "PING "
+        "PING min "
             + Spans.nanos(pings.get(0))
-            + " at least, "
+            + ", median "
             + Spans.nanos(pings.get((pings.size() - 1) / 2))
-            + " in the median, "
+            + ", p99 "
             + Spans.nanos(p99)
-            + " p99 of "
+            + ", samples: "
             + pings.size();
     if (p99 >= commandTimeout.toNanos()) {
       fault(
@@ -400,7 +400,7 @@ final class Judge {
           address,
           keys.tooLongCount()
               + (keys.tooLongCount() == 1 ? " key lasts" : " keys last")
-              + " longer than a lease may: "
+              + " longer than any lease: "
               + String.join(", ", keys.tooLong()),
           redlock
               ? "check --longest-lease against that of the application; else find who set the TTL"
@@ -490,8 +490,8 @@ final class Judge {
 
   private static String whatHelpsToVote(String error) {
     if (error.startsWith("may not vote")) {
-      return "it votes again by itself a longest lease after its start, once a client runs and a"
-          + " majority votes";
+      return "it rejoins automatically one longestLease after its start, if a client is"
+          + " running and a majority votes";
     }
     // What else is wrong with a server is told with what to do.
     return error.contains("could not be reached")

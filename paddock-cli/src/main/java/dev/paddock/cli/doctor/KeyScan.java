@@ -63,7 +63,7 @@ final class KeyScan {
       look(connection, batch.getKeys());
       looked += BATCH;
       cursor = batch;
-      screen.progress(address + ": looked at " + Math.min(looked, all) + " of " + all + " keys");
+      screen.progress(address + ": scanned " + Math.min(looked, all) + " of " + all + " keys");
     } while (!cursor.isFinished() && looked < limit);
     return new KeyCounts(
         found,

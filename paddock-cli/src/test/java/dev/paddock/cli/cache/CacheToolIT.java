@@ -194,7 +194,10 @@ final class CacheToolIT {
       Ran barrier = cache("invalidate", "posts[2]", "--all", "--yes", at[0], at[1]);
       assertThat(plain.getIfPresent("7")).as("no barrier counts here").isEqualTo("old");
       assertThat(barrier.out())
-          .contains("a barrier was raised", "only if the cache was built with tagLag", "--delete")
+          .contains(
+              "an invalidation timestamp was set",
+              "only if the cache was built with tagLag",
+              "--delete")
           .doesNotContain("invalidated");
       assertThat(invalidate("posts[2]", "--tag=news", at[0], at[1]).outcome())
           .isEqualTo(CacheInvalidateCommand.Outcome.BARRIER_RAISED);
@@ -232,8 +235,7 @@ final class CacheToolIT {
       assertThat(load.get(60, TimeUnit.SECONDS)).isEqualTo("old");
       assertThat(deleted.outcome()).isEqualTo(CacheInvalidateCommand.Outcome.INVALIDATED);
       assertThat(deleted.deleted()).isEqualTo(2_500);
-      assertThat(deleted.text())
-          .contains("loaded for 1 more key will not", "2 keys were left alone");
+      assertThat(deleted.text()).contains("loaded for 1 more key will not", "2 keys were skipped");
       assertThat(plain.getIfPresent("7")).isNull();
       assertThat(plain.getIfPresent("slow")).as("loaded from before").isNull();
       assertThat(server.console().text("GET", "shop:posts[2]:counter")).isEqualTo("12345");
@@ -391,8 +393,8 @@ final class CacheToolIT {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       server.console().command("ACL", "SETUSER", "default", "-scan");
       assertThat(invalidate("posts", "--tag=news", "--redis=" + server.uri()).text())
-          .contains("could not be looked at", "NOPERM")
-          .doesNotContain("none of the values");
+          .contains("could not be scanned", "NOPERM")
+          .doesNotContain("none of the scanned values");
     }
   }
 

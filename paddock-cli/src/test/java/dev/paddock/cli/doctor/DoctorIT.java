@@ -262,7 +262,7 @@ final class DoctorIT {
       Ran twice = doctor("--redlock", a.uri(), b.uri(), "redis://localhost:" + a.port());
       assertThat(twice.out())
           .contains("FAULT    redlock       it is the same server as 127.0.0.1:" + a.port())
-          .doesNotContain("it votes again by itself");
+          .doesNotContain("it rejoins automatically");
       Ran same = doctor("--redlock", a.uri(), b.uri(), a.uri());
       assertThat(same.out()).contains("it is named twice");
       assertThat(same.exitCode()).isEqualTo(2);
@@ -274,7 +274,7 @@ final class DoctorIT {
           .contains("volatile-ttl may evict votes", "Redlock refuses such a server")
           .contains("FAULT    connection", "1 of 3 servers vote")
           .contains("start it, or look at its log: leases are granted")
-          .doesNotContain("loads independently", "it votes again by itself");
+          .doesNotContain("loads independently", "it rejoins automatically");
     }
   }
 

@@ -143,7 +143,7 @@ final class JudgeTest {
       pings.add(i * 100_000L);
     }
     assertThat(latency(pings).text())
-        .isEqualTo("PING 0.10 ms at least, 5.00 ms in the median, 9.90 ms p99 of 100");
+        .isEqualTo("PING min 0.10 ms, median 5.00 ms, p99 9.90 ms, samples: 100");
     assertThat(latency(pings).level()).isEqualTo(Level.OK);
     pings.set(98, 60_000_000L);
     pings.set(99, 60_000_000L);

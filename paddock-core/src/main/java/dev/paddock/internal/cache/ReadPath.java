@@ -234,7 +234,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   @Override
   public void useAcquired(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
-      events.unreadable(call.storeKey, "the store took it for a value, this process can't read it");
+      events.unreadable(call.storeKey, "the store returned a value that this process can't read");
       call.forced = true;
       miss(call);
       return;

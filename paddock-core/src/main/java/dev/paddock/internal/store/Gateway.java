@@ -109,8 +109,7 @@ public final class Gateway {
               operation
                   + " of "
                   + key
-                  + " was not sent: the store has not answered a while ago and is being tried"
-                  + " beside",
+                  + " was not sent: the circuit breaker is open because the store stopped responding",
               null,
               false),
           true);
@@ -312,7 +311,7 @@ public final class Gateway {
                   + key
                   + " had no answer within "
                   + timeoutMillis
-                  + " ms: the store is slow or out of reach, or commandTimeout too short",
+                  + " ms: the store is slow or unreachable, or commandTimeout is too short",
               null,
               true),
           true);
