@@ -161,6 +161,21 @@ final class LostMarkersTest {
   }
 
   @Test
+  void relayedInvalidationLostDuringALoad_stillCounts() {
+    Node a = node();
+    Node relay = fleet.node("relay");
+    nodes.add(relay);
+    a.get("k");
+    fleet.advance(Duration.ofMillis(20));
+    var invalidation = a.paddock.invalidator().ofTag(a.cache, "red");
+    fleet.env.await(relay.paddock.invalidator().send(invalidation), SECOND);
+    lose(TAG);
+    fleet.advance(SECOND);
+
+    assertThat(a.lookup("k").isMissing()).isTrue();
+  }
+
+  @Test
   void newTag_isLoadedOnce_whileOtherTagsAreInvalidated() {
     Node b = node();
     node().get("k");
