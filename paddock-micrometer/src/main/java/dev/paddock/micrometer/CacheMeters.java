@@ -31,6 +31,9 @@ final class CacheMeters {
     "extend",
     "release",
     "raise",
+    "keep_marker",
+    "read_marker",
+    "read_tag_log",
     Meters.OTHER
   };
 

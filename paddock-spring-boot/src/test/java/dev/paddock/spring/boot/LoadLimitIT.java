@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -160,6 +161,7 @@ final class LoadLimitIT {
             .toList());
   }
 
+  @Tag("ci")
   @Test
   void transactionAwareManager_returnsThePermitBeforeTheCommit() {
     Instance app = start(Instance.ADOPTED);

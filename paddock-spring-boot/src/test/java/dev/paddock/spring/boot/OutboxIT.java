@@ -201,15 +201,15 @@ final class OutboxIT {
     return all;
   }
 
+  @Tag("full")
   @ParameterizedTest
-  @CsvSource({
-    "native,true",
-    "native,false",
-    "adopted,true",
-    "adopted,false",
-    "aware,true",
-    "aware,false"
-  })
+  @CsvSource({"native,false", "adopted,false", "aware,true"})
+  void otherAdvisorOrders(String mode, boolean cacheOutside) throws SQLException {
+    everyWrite_isOneRowOfItsTransaction_deliveredAtTheCommit(mode, cacheOutside);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"native,true", "adopted,true", "aware,false"})
   void everyWrite_isOneRowOfItsTransaction_deliveredAtTheCommit(String mode, boolean cacheOutside)
       throws SQLException {
     Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");

@@ -104,7 +104,7 @@ final class ReplayIT {
     eventually(() -> count("replayed") == 3);
   }
 
-  @Tag("ci")
+  @Tag("full")
   @ParameterizedTest
   @ValueSource(strings = {NATIVE, Instance.ADOPTED})
   void writesLostOnTheNetwork_areReplayed(String mode) {
@@ -159,6 +159,7 @@ final class ReplayIT {
     assertThat(app.library.list("1", () -> "new")).containsExactly("new");
   }
 
+  @Tag("ci")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void overflow_clearsAnAdoptedCache_onlyIfItHasAPrefix(boolean prefix) {
