@@ -129,6 +129,9 @@ final class CacheWorld extends World {
     /** The moment at which it last queued an invalidation. */
     private long queuedMoment;
 
+    /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
+    long putFailedNanos = -1;
+
     long ownFloor() {
       return floorAge == truth.age() ? floor : 0;
     }
@@ -204,6 +207,8 @@ final class CacheWorld extends World {
           && started.leased()
           && started.key().endsWith(KEY)) {
         leasedLoads++;
+      } else if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
+        putFailedNanos = clockwork.now();
       } else if (event instanceof CacheEvent.InvalidationQueued) {
         queuedMoment = truth.begin().moment();
       } else if (event instanceof CacheEvent.OutageServed) {
@@ -792,7 +797,8 @@ final class CacheWorld extends World {
         .whenComplete(
             (nothing, error) -> {
               call.onAnswer(null, error);
-              if (error == null) {
+              if (error == null
+                  && !(config().returnWhenQueued() && process.putFailedNanos >= call.beganNanos)) {
                 process.returned(begun, false);
               } else {
                 // Whether it has happened, and when it will, is open; not for long, it is dated.

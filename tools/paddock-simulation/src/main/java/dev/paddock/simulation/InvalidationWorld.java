@@ -54,7 +54,7 @@ final class InvalidationWorld extends FleetWorld {
       case INVALIDATE_ALL -> write(pod, change, () -> cache.invalidateAllAsync(change.keys()));
       case INVALIDATE_TAG -> write(pod, change, () -> cache.invalidateTagAsync(change.tag()));
       case CLEAR -> write(pod, change, cache::clearAsync);
-      case PUT -> write(pod, change, () -> put(cache, row));
+      case PUT -> write(pod, change, () -> put(pod, row));
       // Promises nothing here, but must not weaken a queued invalidation of the key.
       case EXPIRE -> pod.call("expire " + row.key, cache.expireAsync(row.key));
       default -> source.read(pod, step);
@@ -64,17 +64,21 @@ final class InvalidationWorld extends FleetWorld {
     }
   }
 
-  private CompletableFuture<@Nullable Void> put(Cache<String, String> cache, SourceRow row) {
+  private CompletableFuture<@Nullable Void> put(Pod pod, SourceRow row) {
+    Cache<String, String> cache = pod.cache();
+    int failedBefore = pod.failedPuts;
     Truth.Begun put = row.truth.beginPut();
     CallOptions<String, String> options =
         settings.tagged ? cache.options().tags(row.tags.toArray(String[]::new)) : cache.options();
-    // A failed put may still arrive, until its deadline.
+    // A failed put may still arrive, until its deadline, even if its call returned as queued.
     return cache
         .putAsync(row.key, row.value(), options)
         .whenComplete(
             (nothing, error) ->
                 clockwork.after(
-                    error == null ? 0 : Duration.ofSeconds(4).toNanos(),
+                    error == null && pod.failedPuts == failedBefore
+                        ? 0
+                        : Duration.ofSeconds(4).toNanos(),
                     () -> row.truth.forgetPut(put)));
   }
 

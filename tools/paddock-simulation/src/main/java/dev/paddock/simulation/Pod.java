@@ -45,6 +45,7 @@ final class Pod {
   /** The name of its connection. */
   String client = "";
 
+  int failedPuts;
   int unanswered;
   private final FleetWorld world;
   private @Nullable RedisTransport connection;
@@ -106,7 +107,9 @@ final class Pod {
         || (event instanceof CacheEvent.StoreFailed failed && READS.contains(failed.operation()))) {
       degradedNanos = world.clockwork.now();
     }
-    if (event instanceof CacheEvent.InvalidationQueued) {
+    if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
+      failedPuts++;
+    } else if (event instanceof CacheEvent.InvalidationQueued) {
       queued++;
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow) {
       queued++;
