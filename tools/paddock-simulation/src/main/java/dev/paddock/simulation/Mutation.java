@@ -254,7 +254,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "joins-a-read-under-way",
             "a caller shares a GET that was sent before its call",
             ENGINE + "cache/ReadCoalescer.java",
-            Worlds.CACHE,
+            Worlds.REPLAY,
             "          Call<K, V> more = error != null && gateway.isOverdue(sentNanos)"
                 + " ? slot.take() : null;",
             "          Call<K, V> more = slot.take();"),
