@@ -285,8 +285,8 @@ public final class FencedRow {
             + key
             + " of "
             + table
-            + " is neither there to update nor absent to insert; a trigger, or a constraint on"
-            + " other columns?");
+            + " could be neither updated nor inserted; check for a trigger, or a constraint"
+            + " on other columns");
   }
 
   /** Returns null if the table does not allow the upsert; nothing was written then. */

@@ -30,7 +30,7 @@ final class AnchorCheck {
           violations.add(
               new Violation(
                   "anchor",
-                  "a value that was there was said to be missing",
+                  "a stored value was reported missing",
                   miss.from(),
                   "the value stored "
                       + Terms.seconds(miss.from() - put.to())

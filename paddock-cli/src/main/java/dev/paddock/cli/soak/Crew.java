@@ -95,7 +95,7 @@ final class Crew implements AutoCloseable {
 
   private static void awaitReady(Worker worker) throws InterruptedException {
     if (!worker.ready.await(READY_SECONDS, TimeUnit.SECONDS)) {
-      throw new SoakException("worker " + worker.name + " does not begin");
+      throw new SoakException("worker " + worker.name + " did not start");
     }
   }
 
@@ -142,7 +142,7 @@ final class Crew implements AutoCloseable {
 
       @Override
       public void garbled(String message) {
-        history.take(worker.name, new Said.Trouble("what it says can't be read: " + message));
+        history.take(worker.name, new Said.Trouble("its output can't be read: " + message));
       }
 
       @Override

@@ -84,7 +84,7 @@ interface Field extends AutoCloseable {
     long start = System.nanoTime();
     while (!holds(condition)) {
       if (System.nanoTime() - start > LIMIT_NANOS) {
-        throw new SoakException("waited in vain for " + what);
+        throw new SoakException("timed out waiting for " + what);
       }
       TimeUnit.MILLISECONDS.sleep(50);
     }

@@ -169,8 +169,8 @@ final class LoadCheck {
         "loads",
         "key " + load.key + " was loaded without a lease by worker " + load.worker,
         load.begun,
-        "a degraded load, a failure of the store, or a value that may not be stored, told within 5 s",
-        "none was told");
+        "a degraded load, a store failure or an unstorable value, reported within 5 s",
+        "none was reported");
   }
 
   private static Violation withoutReason(Load previous, Load load) {

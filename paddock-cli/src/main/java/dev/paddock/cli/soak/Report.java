@@ -159,8 +159,8 @@ record Report(
             + " violations; "
             + (register()
                 ? bites
-                    ? "the unfenced registers lost updates, so the faults bite"
-                    : "the unfenced registers lost nothing: the faults did not bite"
+                    ? "the unfenced registers lost updates, so the faults were effective"
+                    : "the unfenced registers lost nothing: the faults had no effect"
                 : "no registers")
             + (interrupted ? "; interrupted" : "")
             + ".\nAgain: "

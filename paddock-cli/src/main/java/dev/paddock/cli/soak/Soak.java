@@ -169,7 +169,7 @@ final class Soak implements AutoCloseable {
                   new String(
                       (byte[]) Objects.requireNonNull(time.get(0)), StandardCharsets.US_ASCII));
       if (seconds < System.currentTimeMillis() / 1000 + 3600) {
-        throw new IllegalStateException("the installed redis-server does not take to it");
+        throw new IllegalStateException("the installed redis-server does not support it");
       }
     }
   }
@@ -322,7 +322,7 @@ final class Soak implements AutoCloseable {
             "soak",
             "the soak could not go on",
             System.nanoTime(),
-            "servers and workers that do as they are told",
+            "responsive servers and workers",
             e.toString() + (e.getCause() == null ? "" : ": " + e.getCause())));
     // Workers are closed in mid-call now, which is no fault of theirs.
     history.endAt(System.nanoTime());
@@ -409,10 +409,10 @@ final class Soak implements AutoCloseable {
       twins.put("unfenced", twin(counts, "unfenced"));
       twins.put("fenced", twin(counts, "fenced"));
       if (counts.getOrDefault("fenced.REJECTED", 0L) == 0) {
-        remarks.add("the fence rejected nothing: it did not bite");
+        remarks.add("the fence rejected nothing: it was not exercised");
       }
       if (counts.getOrDefault("unfenced.lost", 0L) == 0) {
-        remarks.add("the unfenced register lost nothing: the faults did not bite");
+        remarks.add("the unfenced register lost nothing: the faults had no effect");
       }
     }
     if (stampede) {

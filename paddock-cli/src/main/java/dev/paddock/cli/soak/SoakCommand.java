@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
     },
     footer = {
       "",
-      "./paddock soak --quorum runs 10,000 leases by quorum and 2,000 simulated worlds instead,",
+      "./paddock soak --quorum runs 10,000 Redlock leases and 2,000 simulation runs instead,",
       "through Maven.",
       "",
       "Exit code: 0 if all checks pass and the unfenced control lost updates, 1 if not,",
