@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Logs each kind of warning at most once a minute. */
 final class OutboxLog {
-  private static final System.Logger LOGGER = System.getLogger("dev.paddock.jdbc");
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final String name;

@@ -207,7 +207,7 @@ final class H2OutboxTest extends OutboxContract {
   void warnings_containNeitherKeysNorPasswords() throws SQLException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     StreamHandler handler = new StreamHandler(out, new SimpleFormatter());
-    Logger logger = Logger.getLogger("dev.paddock.jdbc");
+    Logger logger = Logger.getLogger("dev.paddock");
     logger.addHandler(handler);
     try {
       pool.down = true;

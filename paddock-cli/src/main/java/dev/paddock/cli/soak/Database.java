@@ -6,6 +6,8 @@ package dev.paddock.cli.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -17,6 +19,7 @@ import java.nio.file.Paths;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +28,7 @@ import java.util.stream.Stream;
 import org.h2.tools.Server;
 import org.jspecify.annotations.Nullable;
 
-/** Where the registers are: a PostgreSQL that is installed on this machine, or else H2. */
+/** The soak's own database server: PostgreSQL, or H2 for registers if none is installed. */
 final class Database implements AutoCloseable {
   private static final long LIMIT_SECONDS = 60;
   private static final String POSTGRES_USER = "postgres";
@@ -34,15 +37,14 @@ final class Database implements AutoCloseable {
   private final String name;
   private final String url;
   private final Path folder;
-  private final @Nullable Process process;
-  private final @Nullable Server server;
+  private final List<Long> pids;
+  private final Closeable server;
 
-  private Database(
-      String name, String url, Path folder, @Nullable Process process, @Nullable Server server) {
+  private Database(String name, String url, Path folder, List<Long> pids, Closeable server) {
     this.name = name;
     this.url = url;
     this.folder = folder;
-    this.process = process;
+    this.pids = pids;
     this.server = server;
   }
 
@@ -67,6 +69,33 @@ final class Database implements AutoCloseable {
       progress.println("The registers are in H2: " + e.getMessage());
     }
     return h2(folder);
+  }
+
+  /**
+   * Starts the installed PostgreSQL, or else the one bundled for the platform that built this jar.
+   */
+  static Database startPostgres(Path folder) throws IOException, InterruptedException {
+    Path programs = Boolean.getBoolean("paddock.soak.bundledPostgres") ? null : programs();
+    if (programs != null) {
+      return postgres(programs, folder);
+    }
+    try {
+      EmbeddedPostgres bundled =
+          EmbeddedPostgres.builder()
+              .setOverrideWorkingDirectory(folder.resolve("programs").toFile())
+              .setDataDirectory(folder.resolve("data"))
+              .setPGStartupWait(Duration.ofSeconds(LIMIT_SECONDS))
+              .start();
+      long pid = Long.parseLong(Files.readAllLines(folder.resolve("data/postmaster.pid")).get(0));
+      String url = bundled.getJdbcUrl(POSTGRES_USER, "postgres");
+      try (Connection connection = DriverManager.getConnection(url)) {
+        String version = connection.getMetaData().getDatabaseProductVersion();
+        return new Database("PostgreSQL " + version, url, folder, List.of(pid), bundled);
+      }
+    } catch (IOException | SQLException | IllegalStateException e) {
+      throw new SoakException(
+          "install PostgreSQL, because the bundled one does not start here: " + e.getMessage(), e);
+    }
   }
 
   private static @Nullable Path programs() throws IOException {
@@ -161,7 +190,8 @@ final class Database implements AutoCloseable {
     while (true) {
       try (Connection connection = DriverManager.getConnection(url)) {
         String version = connection.getMetaData().getDatabaseProductVersion();
-        return new Database("PostgreSQL " + version, url, folder, process, null);
+        return new Database(
+            "PostgreSQL " + version, url, folder, List.of(process.pid()), () -> stop(process));
       } catch (SQLException e) {
         if (!process.isAlive()
             || System.nanoTime() - start > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
@@ -209,7 +239,7 @@ final class Database implements AutoCloseable {
       String url = "jdbc:h2:tcp://127.0.0.1:" + server.getPort() + "/./soak;LOCK_TIMEOUT=10000";
       try (Connection connection = DriverManager.getConnection(url)) {
         String version = connection.getMetaData().getDatabaseProductVersion();
-        return new Database("H2 " + version, url, folder, null, server);
+        return new Database("H2 " + version, url, folder, List.of(), server::stop);
       }
     } catch (SQLException e) {
       throw new IOException("H2 does not start: " + e.getMessage(), e);
@@ -225,7 +255,7 @@ final class Database implements AutoCloseable {
   }
 
   List<Long> pids() {
-    return process == null ? List.of() : List.of(process.pid());
+    return pids;
   }
 
   Connection connect() throws SQLException {
@@ -238,22 +268,25 @@ final class Database implements AutoCloseable {
 
   @Override
   public void close() {
-    if (server != null) {
-      server.stop();
+    try {
+      server.close();
+    } catch (IOException e) {
+      throw new SoakException("the database did not stop", e);
     }
-    if (process != null) {
-      try {
-        // At SIGTERM it would wait for its clients.
-        new ProcessBuilder("kill", "-INT", Long.toString(process.pid())).start().waitFor();
-        if (!process.waitFor(10, TimeUnit.SECONDS)) {
-          process.destroyForcibly();
-        }
-      } catch (IOException e) {
+  }
+
+  private static void stop(Process process) {
+    try {
+      // At SIGTERM it would wait for its clients.
+      new ProcessBuilder("kill", "-INT", Long.toString(process.pid())).start().waitFor();
+      if (!process.waitFor(10, TimeUnit.SECONDS)) {
         process.destroyForcibly();
-      } catch (InterruptedException e) {
-        process.destroyForcibly();
-        Thread.currentThread().interrupt();
       }
+    } catch (IOException e) {
+      process.destroyForcibly();
+    } catch (InterruptedException e) {
+      process.destroyForcibly();
+      Thread.currentThread().interrupt();
     }
   }
 }

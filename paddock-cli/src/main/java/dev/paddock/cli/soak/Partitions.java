@@ -60,6 +60,18 @@ final class Partitions {
     return partitions;
   }
 
+  /** Brings the loopback interface up if this process was started in a new network namespace. */
+  static void enableLoopback() throws InterruptedException {
+    try {
+      if (run("ip", "-o", "link", "show", "up").isBlank()) {
+        run("ip", "link", "set", "lo", "up");
+      }
+    } catch (SoakException e) {
+      // Without a working ip command, the launcher creates no namespace.
+      return;
+    }
+  }
+
   /** Returns a program that runs a server so that it can be cut off. */
   Path program(Path server) throws IOException {
     Path script = folder.resolve("server-in-own-group");

@@ -535,6 +535,10 @@ final class Soak implements AutoCloseable {
     if (database != null) {
       database.close();
     }
+    delete(folder);
+  }
+
+  static void delete(Path folder) {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

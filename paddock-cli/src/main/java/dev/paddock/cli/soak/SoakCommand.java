@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.soak;
 
+import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Numbers;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -70,8 +72,9 @@ public final class SoakCommand implements Callable<Integer> {
       names = "--workload",
       paramLabel = "NAME",
       description =
-          "stampede (callers of caches) or register (counters in a database that leases guard)"
-              + " (default: both)")
+          "stampede (cache reads), register (database counters under leases), or outbox"
+              + " (10,000 updates on PostgreSQL with fixed faults; takes only --seed and --json)"
+              + " (default: stampede and register)")
   private @Nullable String workload;
 
   @Option(
@@ -106,15 +109,40 @@ public final class SoakCommand implements Callable<Integer> {
     progress.println("Seed " + settings.seed() + ".");
     CountDownLatch ended = new CountDownLatch(1);
     try {
-      return run(settings, ended, System.out, progress);
+      return isOutbox()
+          ? runOutbox(settings.seed(), ended)
+          : run(settings, ended, System.out, progress);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return 1;
-    } catch (SoakException | IllegalStateException | IOException | SQLException e) {
+    } catch (SoakException
+        | PaddockException
+        | CompletionException
+        | IllegalStateException
+        | IOException
+        | SQLException e) {
       progress.println("The soak can't run: " + e.getMessage());
       return 1;
     } finally {
       ended.countDown();
+    }
+  }
+
+  private boolean isOutbox() {
+    return "outbox".equals(workload);
+  }
+
+  private int runOutbox(long seed, CountDownLatch ended)
+      throws IOException, SQLException, InterruptedException {
+    Thread main = Thread.currentThread();
+    Thread atExit = new Thread(() -> interruptAndAwait(main, ended), "paddock-soak-exit");
+    Runtime.getRuntime().addShutdownHook(atExit);
+    try {
+      OutboxReport report = OutboxSoak.run(seed, System.err);
+      System.out.print(json ? Json.write(report) + "\n" : report.table());
+      return report.passed() ? 0 : 1;
+    } finally {
+      unhook(atExit);
     }
   }
 
@@ -136,15 +164,18 @@ public final class SoakCommand implements Callable<Integer> {
   /** Ctrl-C: the main thread ends the processes and prints what it has. */
   private static void endEarly(Soak soak, Thread main, CountDownLatch ended) {
     soak.interrupt();
+    if (!interruptAndAwait(main, ended)) {
+      soak.destroyWorkers();
+    }
+  }
+
+  private static boolean interruptAndAwait(Thread main, CountDownLatch ended) {
     main.interrupt();
-    boolean inTime = false;
     try {
-      inTime = ended.await(FAREWELL_SECONDS, TimeUnit.SECONDS);
+      return ended.await(FAREWELL_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-    if (!inTime) {
-      soak.destroyWorkers();
+      return false;
     }
   }
 
@@ -164,6 +195,14 @@ public final class SoakCommand implements Callable<Integer> {
    * @throws ParameterException if one is wrong
    */
   Soak.Settings settings() {
+    for (String option : List.of("--minutes", "--topology", "--faults")) {
+      if (isOutbox()
+          && spec != null
+          && spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw refused(
+            option + ": --workload outbox runs fixed rounds and takes only --seed and --json");
+      }
+    }
     List<Topology> topologies = Topology.of(topology);
     if (topologies == null) {
       throw refused(
@@ -171,8 +210,8 @@ public final class SoakCommand implements Callable<Integer> {
     }
     boolean stampede = workload == null || workload.equals("stampede");
     boolean register = workload == null || workload.equals("register");
-    if (!stampede && !register) {
-      throw refused("--workload: must be stampede or register, is \"" + workload + "\"");
+    if (!stampede && !register && !isOutbox()) {
+      throw refused("--workload: must be stampede, register or outbox, is \"" + workload + "\"");
     }
     if (!register && topologies.equals(List.of(Topology.REDLOCK))) {
       throw refused(

@@ -45,7 +45,12 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     Instructions<Told> input =
         Instructions.hear(
             System.in, Told.class, told -> told instanceof Told.Bye, SoakWorkerCommand::servers);
-    Told.Hello hello = (Told.Hello) input.next();
+    Told first = input.next();
+    if (first instanceof Told.Write write) {
+      new OutboxWriter(write, output).run(input);
+      return 0;
+    }
+    Told.Hello hello = (Told.Hello) first;
     Deque<AutoCloseable> open = new ArrayDeque<>();
     try {
       begin(hello, open);
@@ -148,6 +153,9 @@ public final class SoakWorkerCommand implements Callable<Integer> {
   }
 
   private static @Nullable List<Long> servers(Told told) {
+    if (told instanceof Told.Write write) {
+      return write.pids();
+    }
     return told instanceof Told.Hello hello
         ? hello.pids()
         : told instanceof Told.Outlive outlive ? outlive.pids() : null;

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 @JsonSubTypes({
   @JsonSubTypes.Type(Told.Hello.class),
   @JsonSubTypes.Type(Told.Outlive.class),
+  @JsonSubTypes.Type(Told.Write.class),
   @JsonSubTypes.Type(Told.Stop.class),
   @JsonSubTypes.Type(Told.Bye.class)
 })
@@ -46,6 +47,17 @@ sealed interface Told {
    * @param pids processes to end when the coordinator is gone, in place of those before
    */
   record Outlive(List<Long> pids) implements Told {}
+
+  /**
+   * Replaces all other lines in the outbox soak.
+   *
+   * @param firstKey the start of the range of keys to write
+   * @param stall whether each thread stops after its next commit
+   * @param pids processes to end when the coordinator is gone
+   */
+  record Write(
+      long seed, String redisUri, String databaseUrl, int firstKey, boolean stall, List<Long> pids)
+      implements Told {}
 
   /** Begin no more calls, and say {@link Said.Done} when the last one has ended. */
   record Stop() implements Told {}

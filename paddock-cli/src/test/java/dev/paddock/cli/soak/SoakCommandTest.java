@@ -83,7 +83,7 @@ final class SoakCommandTest {
     "--minutes=1441,must be a number from 0.1 to 1440",
     "--minutes=soon,must be a number from 0.1 to 1440",
     "--seed=x,must be a whole number",
-    "--workload=cache,must be stampede or register",
+    "--workload=cache,'must be stampede, register or outbox'",
     "--topology=standalone,must be one of single",
     "--faults=fire,there is no fault"
   })
@@ -92,6 +92,14 @@ final class SoakCommandTest {
         .isInstanceOf(ParameterException.class)
         .hasMessageContaining(option.substring(0, option.indexOf('=')))
         .hasMessageContaining(range);
+  }
+
+  @Test
+  void settings_outbox_refusesOptionsThatItWouldIgnore() {
+    assertThat(parsed("--workload=outbox", "--seed=3").settings().seed()).isEqualTo(3);
+    assertThatThrownBy(parsed("--workload=outbox", "--minutes=10")::settings)
+        .isInstanceOf(ParameterException.class)
+        .hasMessageContaining("takes only --seed and --json");
   }
 
   @Test

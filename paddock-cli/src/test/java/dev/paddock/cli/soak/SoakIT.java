@@ -53,6 +53,32 @@ final class SoakIT {
   }
 
   @Test
+  void soak_outboxOnTheBundledPostgres_leavesStaleKeysOnlyInTheControl() throws Exception {
+    Process process =
+        start(
+            List.of(
+                "env",
+                "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -Dpaddock.soak.bundledPostgres=true"),
+            "--workload=outbox",
+            "--seed=7",
+            "--json");
+    boolean ended = process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
+    process.destroy();
+
+    assertThat(ended).describedAs(printed("err")).isTrue();
+    assertThat(process.exitValue()).describedAs(printed("err") + printed("out")).isZero();
+    OutboxReport report = Json.read(printed("out"), OutboxReport.class);
+    assertThat(report.database()).startsWith("PostgreSQL");
+    assertThat(report.updates()).isGreaterThanOrEqualTo(10_000);
+    assertThat(report.rounds())
+        .extracting(OutboxReport.Round::staleWithOutbox)
+        .containsExactly(0, 0, 0);
+    // More than the killed writer explains, so Redis did lose writes.
+    assertThat(report.rounds().subList(1, 3))
+        .allMatch(round -> round.staleInControl() > OutboxWriter.THREADS);
+  }
+
+  @Test
   void soak_singlePrimary_keepsItsPromisesWhileTheUnfencedRegisterLosesUpdates() throws Exception {
     Process process = start("--minutes=1.2", "--topology=single", "--seed=7", "--json");
     boolean ended = process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);

@@ -1,0 +1,245 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.soak;
+
+import dev.paddock.Paddock;
+import dev.paddock.cli.process.ChildJvm;
+import dev.paddock.cli.process.Json;
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.SentinelGroup;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.h2.jdbcx.JdbcConnectionPool;
+
+/**
+ * Compares a cache behind the outbox with a control on the same commits. Each round kills a writer
+ * between commit and invalidation; in the later ones Redis also loses writes.
+ */
+final class OutboxSoak {
+  private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
+  private static final int ROUNDS = RedisFault.values().length;
+  private static final int UPDATES_PER_ROUND = OutboxReport.MIN_UPDATES / ROUNDS + 1;
+  private static final int LOST_UPDATES = 500;
+  private static final long PATIENCE_SECONDS = 120;
+
+  private enum RedisFault {
+    NONE("writer kill"),
+    RESTART("writer kill, restart from snapshot"),
+    FAILOVER("writer kill, lossy failover");
+
+    final String label;
+
+    RedisFault(String label) {
+      this.label = label;
+    }
+  }
+
+  private final long seed;
+  private final PrintStream progress;
+  private final Database database;
+  private final Connection connection;
+  private final SentinelGroup redis;
+  private final List<ChildJvm> writers = new ArrayList<>();
+  private final Semaphore ready = new Semaphore(0);
+  private final Semaphore stalled = new Semaphore(0);
+  private volatile boolean writerFailed;
+  private int firstKey;
+  private int started;
+
+  private OutboxSoak(
+      long seed,
+      PrintStream progress,
+      Database database,
+      Connection connection,
+      SentinelGroup redis) {
+    this.seed = seed;
+    this.progress = progress;
+    this.database = database;
+    this.connection = connection;
+    this.redis = redis;
+  }
+
+  static OutboxReport run(long seed, PrintStream progress)
+      throws IOException, SQLException, InterruptedException {
+    Connections.beQuiet();
+    Partitions.enableLoopback();
+    progress.println("Starting PostgreSQL, Redis with two replicas, and three Sentinels.");
+    Path folder = Files.createTempDirectory("paddock-soak-");
+    // PostgreSQL may run as another user.
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
+    try (Database database = Database.startPostgres(folder);
+        Connection connection = database.connect();
+        SentinelGroup redis = SentinelGroup.start(DOWN_AFTER)) {
+      return new OutboxSoak(seed, progress, database, connection, redis).rounds();
+    } finally {
+      Soak.delete(folder);
+    }
+  }
+
+  private OutboxReport rounds() throws IOException, SQLException, InterruptedException {
+    OutboxItems.createTable(connection, (ROUNDS + 1) * OutboxItems.PER_ROUND);
+    JdbcConnectionPool pool = OutboxWriter.pool(database.url());
+    try {
+      Outbox.createTable(pool);
+      startWriter();
+      List<OutboxReport.Round> rounds = new ArrayList<>();
+      for (RedisFault fault : RedisFault.values()) {
+        progress.println(
+            "Round " + (rounds.size() + 1) + " of " + ROUNDS + ": " + fault.label + ".");
+        startWriter();
+        rounds.add(check(fault, inject(fault)));
+      }
+      return OutboxReport.of(seed, database.name(), rounds);
+    } finally {
+      writers.forEach(ChildJvm::destroy);
+      pool.dispose();
+    }
+  }
+
+  /** Returns the primary as soon as there is one again. */
+  private RedisServerProcess inject(RedisFault fault)
+      throws IOException, SQLException, InterruptedException {
+    redis.awaitSync();
+    awaitUpdates(UPDATES_PER_ROUND - LOST_UPDATES);
+    RedisServerProcess primary = redis.primary();
+    if (fault == RedisFault.RESTART) {
+      Console.command(primary, "SAVE");
+    } else if (fault == RedisFault.FAILOVER) {
+      // A wrong password keeps the replicas from reconnecting, so they fall behind.
+      setReplicaPassword(primary, "wrong");
+      Console.command(primary, "CLIENT", "KILL", "TYPE", "replica");
+    }
+    awaitUpdates(updates(versions()) + LOST_UPDATES);
+    killOldestWriter();
+    if (fault == RedisFault.RESTART) {
+      primary.restart();
+    } else if (fault == RedisFault.FAILOVER) {
+      primary.kill();
+      setReplicaPassword(primary, "");
+      return redis.awaitNewPrimary(primary);
+    }
+    return primary;
+  }
+
+  private void setReplicaPassword(RedisServerProcess primary, String password) {
+    redis.servers().stream()
+        .filter(server -> server.port() != primary.port())
+        .forEach(replica -> Console.command(replica, "CONFIG", "SET", "masterauth", password));
+  }
+
+  /** Reads through a new connection, which knows nothing but what Redis holds. */
+  private OutboxReport.Round check(RedisFault fault, RedisServerProcess primary)
+      throws IOException, SQLException {
+    long recovered = System.nanoTime();
+    Map<Integer, Integer> versions = versions();
+    firstKey += OutboxItems.PER_ROUND;
+    instruct(writers.get(0), false);
+    try (Paddock paddock =
+        Paddock.newBuilder().store(primary.uri()).commandTimeout(Duration.ofSeconds(10)).build()) {
+      OutboxItems items = new OutboxItems(paddock);
+      Long cleanAfter = null;
+      while (cleanAfter == null && millisSince(recovered) < OutboxReport.LIMIT_MILLIS) {
+        int stale = OutboxItems.stale(items.guarded, versions);
+        long elapsed = millisSince(recovered);
+        if (stale == 0 && elapsed <= OutboxReport.LIMIT_MILLIS) {
+          cleanAfter = elapsed;
+        }
+        Field.pause(200);
+      }
+      Field.pause(OutboxReport.LIMIT_MILLIS - millisSince(recovered));
+      return new OutboxReport.Round(
+          fault.label,
+          updates(versions),
+          OutboxItems.stale(items.guarded, versions),
+          OutboxItems.stale(items.control, versions),
+          cleanAfter);
+    }
+  }
+
+  private void awaitUpdates(long wanted) throws SQLException {
+    long start = System.nanoTime();
+    while (updates(versions()) < wanted) {
+      if (writerFailed || millisSince(start) > 1000 * PATIENCE_SECONDS) {
+        throw new SoakException("a writer has failed or is too slow");
+      }
+      Field.pause(100);
+    }
+  }
+
+  private Map<Integer, Integer> versions() throws SQLException {
+    return OutboxItems.versions(connection, firstKey, OutboxItems.PER_ROUND);
+  }
+
+  private static long updates(Map<Integer, Integer> versions) {
+    return versions.values().stream().mapToLong(Integer::longValue).sum();
+  }
+
+  private static long millisSince(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
+  }
+
+  private void startWriter() throws IOException, InterruptedException {
+    ChildJvm.Ear ear =
+        new ChildJvm.Ear() {
+          @Override
+          public void line(String line) {
+            if (line.equals(OutboxWriter.READY)) {
+              ready.release();
+            } else if (line.equals(OutboxWriter.STALLED)) {
+              stalled.release();
+            }
+          }
+
+          @Override
+          public void garbled(String message) {
+            gone();
+          }
+
+          @Override
+          public void gone() {
+            writerFailed = true;
+            ready.release();
+          }
+        };
+    started++;
+    ChildJvm writer = ChildJvm.start("writer " + started, "soak-worker", ear, progress);
+    writers.add(writer);
+    instruct(writer, false);
+    if (!ready.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS) || writerFailed) {
+      throw new SoakException("a writer did not start");
+    }
+  }
+
+  private void killOldestWriter() throws IOException, InterruptedException {
+    instruct(writers.get(0), true);
+    if (!stalled.tryAcquire(OutboxWriter.THREADS, PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+      throw new SoakException("a writer did not reach its next commit");
+    }
+    writers.remove(0).kill();
+  }
+
+  private void instruct(ChildJvm writer, boolean stall) throws IOException {
+    List<Long> pids = new ArrayList<>(database.pids());
+    Stream.concat(redis.servers().stream(), redis.sentinels().stream())
+        .filter(RedisServerProcess::isRunning)
+        .forEach(server -> pids.add(server.pid()));
+    writer.say(
+        Json.write(
+            new Told.Write(seed + started, redis.uri(), database.url(), firstKey, stall, pids)));
+  }
+}
