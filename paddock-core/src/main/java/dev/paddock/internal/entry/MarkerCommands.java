@@ -136,7 +136,7 @@ final class MarkerCommands {
       BiConsumer<String, StoreCallback<Reply>> command,
       StoreCallback<Map<String, Reply>> then) {
     if (labels.isEmpty()) {
-      then.accept(Map.of(), null);
+      then.accept(new ConcurrentHashMap<>(), null);
       return;
     }
     Map<String, Reply> replies = new ConcurrentHashMap<>();
