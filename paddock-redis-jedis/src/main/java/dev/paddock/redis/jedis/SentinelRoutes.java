@@ -13,6 +13,7 @@ import dev.paddock.redis.internal.TopologyRefresh;
 import dev.paddock.spi.HintSubscription;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,11 +33,20 @@ final class SentinelRoutes implements Routes {
    * the primary only when it says so itself (ROLE), which each new connection asks it: what Sentinels
    * say lags, and a server that comes back is a replica before it knows.
    *
+   * If the Sentinels keep naming a replica, there is no primary for now. As with Lettuce, the replica
+   * then serves reads, and the Sentinels are polled until they name a primary.
+   *
    * A switch puts the new node in place, and then closes the old one's connections, so that whoever
    * reads from a server that hangs goes on.
    */
   private static final System.Logger log = System.getLogger(SentinelRoutes.class.getPackageName());
 
+  /** Sentinels learn of a failover within a second or two. */
+  private static final long SENTINEL_LAG_NANOS = 2_000_000_000L;
+
+  private static final long NEVER = Long.MIN_VALUE;
+
+  private final AtomicLong replicaSince = new AtomicLong(NEVER);
   private final Opening opening;
   private final Target target;
   private final HintChannels hints;
@@ -70,9 +80,31 @@ final class SentinelRoutes implements Routes {
 
   private Node node(HostAndPort address) {
     return new Node(
-        opening,
-        new OwnConnections(opening, address, target.config(), SentinelRoutes::requirePrimary),
-        this);
+        opening, new OwnConnections(opening, address, target.config(), this::checkRole), this);
+  }
+
+  /** Rejects a new connection to a replica while the Sentinels may still name another server. */
+  private void checkRole(Connection connection) {
+    try {
+      requirePrimary(connection);
+      replicaSince.set(NEVER);
+    } catch (StoreException replica) {
+      long now = opening.environment().nanoTime();
+      long since = replicaSince.compareAndExchange(NEVER, now);
+      if (since == NEVER) {
+        pollWhileReplica();
+      }
+      if (since == NEVER || now - since < SENTINEL_LAG_NANOS) {
+        throw replica;
+      }
+    }
+  }
+
+  private void pollWhileReplica() {
+    if (replicaSince.get() != NEVER) {
+      refresh();
+      opening.workers().runLater(opening.environment(), this::pollWhileReplica, SENTINEL_LAG_NANOS);
+    }
   }
 
   /**
@@ -128,13 +160,16 @@ final class SentinelRoutes implements Routes {
     Secrets secrets = opening.secrets();
     try {
       HostAndPort address = ask(opening.timed(target.sentinels()));
-      if (address == null || address.equals(primary.address())) {
+      if (address == null || (address.equals(primary.address()) && replicaSince.get() == NEVER)) {
         return;
       }
       try (Connection probe = new OnceConnection(address, opening.timed(target.config()))) {
         requirePrimary(probe);
       }
-      moveTo(node(address));
+      if (!address.equals(primary.address())) {
+        moveTo(node(address));
+      }
+      replicaSince.set(NEVER);
     } catch (JedisException | StoreException e) {
       log.log(
           System.Logger.Level.DEBUG,
