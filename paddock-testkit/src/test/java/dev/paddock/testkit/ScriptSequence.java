@@ -54,6 +54,7 @@ final class ScriptSequence implements AutoCloseable {
   private static final Pattern CODE =
       Pattern.compile(
           "(?<![A-Za-z0-9_])(WRONGTYPE|OOM|READONLY|NOPERM|NOSCRIPT|CROSSSLOT)(?![A-Za-z0-9_])");
+  private static final String MARKER = "(?s)PDK1 0099 N--- (\\d+ ){3}\\d{16} .*";
   private static final Pattern MILLIS = Pattern.compile("[0-9]{16}");
 
   /** All keys of one node, at one moment. */
@@ -729,6 +730,13 @@ final class ScriptSequence implements AutoCloseable {
         List<String> texts = new ArrayList<>(counter.fields.values());
         texts.add(String.valueOf(counter.string));
         texts.stream().filter(t -> t.matches("[0-9]{16}")).map(Long::parseLong).forEach(drawn::add);
+      }
+    }
+    for (Look look : looks) {
+      Seen marker = name.equals("RAISE_BARRIER") ? look.keys.get(StoreKey.of(keys[0])) : null;
+      // A marker's version is the time of its last change.
+      if (marker != null && marker.string != null && marker.string.matches(MARKER)) {
+        drawn.add(Long.parseLong(marker.string.split(" ", -1)[6]));
       }
     }
     Long millis = parts.isEmpty() ? null : Long.parseLong(parts.get(1));
