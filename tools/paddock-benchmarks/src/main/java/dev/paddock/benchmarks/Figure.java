@@ -89,6 +89,12 @@ enum Figure {
       return SpringAdoption.measure(bench);
     }
   },
+  OUTBOX("outbox", "a PostgreSQL write through the outbox, against one with a bare extra INSERT") {
+    @Override
+    List<Line> measure(Bench bench) throws IOException {
+      return OutboxWrites.measure(bench);
+    }
+  },
   LIBRARIES(
       "libraries",
       "herds, fills, hits and near hits, against Caffeine, Spring, Redisson and JetCache") {

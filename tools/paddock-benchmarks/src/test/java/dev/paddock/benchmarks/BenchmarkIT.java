@@ -157,6 +157,15 @@ final class BenchmarkIT {
     assertThat(line(report, "spring", "most loads").get("bound").asDouble()).isGreaterThan(1);
   }
 
+  @Test
+  void outbox_isComparedWithBothBaselines() {
+    JsonNode report = measure(EnumSet.of(Figure.OUTBOX));
+
+    assertThat(report.get("lines").values())
+        .hasSize(2)
+        .allSatisfy(line -> assertThat(line.get("ratio").asDouble()).isPositive().isFinite());
+  }
+
   private static double loads(JsonNode report, String library) {
     return ofLibrary(report, "most loads", library).get("bound").asDouble();
   }

@@ -1,0 +1,143 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.paddock.Cache;
+import dev.paddock.Codecs;
+import dev.paddock.Paddock;
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.jdbc.OutboxTransaction;
+import dev.paddock.redis.lettuce.LettuceRedis;
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+
+/** The mean time to update a PostgreSQL row, commit and invalidate its key. */
+final class OutboxWrites {
+  private static final int ITEMS = 1000;
+  private static final int WARM_ROUNDS = 3;
+
+  /** About the size of an outbox row's payload. */
+  private static final byte[] PAYLOAD = new byte[32];
+
+  private final DataSource pool;
+  private final Connection connection;
+  private final Paddock paddock;
+  private final Cache<Integer, byte[]> cache;
+
+  private OutboxWrites(DataSource pool, Connection connection, Paddock paddock) {
+    this.pool = pool;
+    this.connection = connection;
+    this.paddock = paddock;
+    this.cache = paddock.<Integer, byte[]>cache("items", Codecs.bytes()).build();
+  }
+
+  static List<Line> measure(Bench bench) throws IOException {
+    try (EmbeddedPostgres postgres =
+            EmbeddedPostgres.builder().setPGStartupWait(Bench.LIMIT).start();
+        HikariDataSource pool = new HikariDataSource();
+        Paddock paddock = PaddockReader.connect(LettuceRedis.connect(bench.server().uri()))) {
+      pool.setDataSource(postgres.getPostgresDatabase());
+      createTables(pool);
+      try (Connection connection = pool.getConnection()) {
+        connection.setAutoCommit(false);
+        return new OutboxWrites(pool, connection, paddock).compare(bench.scale());
+      }
+    } catch (SQLException e) {
+      throw new BenchmarkException("PostgreSQL failed: " + e.getMessage(), e);
+    }
+  }
+
+  private static void createTables(DataSource pool) throws SQLException {
+    Outbox.createTable(pool);
+    try (Connection connection = pool.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute("CREATE TABLE items (id INT PRIMARY KEY, version BIGINT NOT NULL)");
+      statement.execute("INSERT INTO items SELECT generate_series(0, " + (ITEMS - 1) + "), 0");
+      statement.execute("CREATE TABLE extra (id BIGSERIAL PRIMARY KEY, payload BYTEA NOT NULL)");
+    }
+  }
+
+  private List<Line> compare(Scale scale) throws SQLException {
+    long millis = scale.operationMillis() * 2;
+    Pairs withInsert = new Pairs();
+    Pairs withoutInsert = new Pairs();
+    for (int i = -WARM_ROUNDS; i < scale.samples() * scale.fillPairs(); i++) {
+      double outbox = throughOutbox(millis);
+      double insert = directly(millis, true);
+      double plain = directly(millis, false);
+      if (i >= 0) {
+        withInsert.add(outbox, insert);
+        withoutInsert.add(outbox, plain);
+      }
+    }
+    return List.of(Rows.OUTBOX.of(withInsert), Rows.OUTBOX_VS_NO_INSERT.of(withoutInsert));
+  }
+
+  /** The relay runs only during this sample, so that its work does not slow the baselines. */
+  private double throughOutbox(long millis) throws SQLException {
+    long start;
+    int writes;
+    try (Outbox outbox = Outbox.newBuilder("bench", pool, paddock).build()) {
+      OutboxTransaction tx = outbox.on(connection);
+      start = System.nanoTime();
+      writes =
+          repeat(
+              millis,
+              id -> {
+                tx.invalidate(cache, id);
+                if (!tx.commit()) {
+                  throw new BenchmarkException("Redis did not confirm an invalidation", null);
+                }
+              });
+    }
+    // Closing marks the last rows as delivered, which is part of their cost.
+    return (System.nanoTime() - start) / 1e3 / writes;
+  }
+
+  private double directly(long millis, boolean extraInsert) throws SQLException {
+    long start = System.nanoTime();
+    int writes =
+        repeat(
+            millis,
+            id -> {
+              if (extraInsert) {
+                execute("INSERT INTO extra (payload) VALUES (?)", PAYLOAD);
+              }
+              connection.commit();
+              cache.invalidate(id);
+            });
+    return (System.nanoTime() - start) / 1e3 / writes;
+  }
+
+  private int repeat(long millis, Commit commit) throws SQLException {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    int writes = 0;
+    do {
+      int id = writes++ % ITEMS;
+      execute("UPDATE items SET version = version + 1 WHERE id = ?", id);
+      commit.andInvalidate(id);
+    } while (System.nanoTime() - end < 0);
+    return writes;
+  }
+
+  private void execute(String sql, Object parameter) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      statement.setObject(1, parameter);
+      statement.executeUpdate();
+    }
+  }
+
+  private interface Commit {
+    void andInvalidate(int id) throws SQLException;
+  }
+}
