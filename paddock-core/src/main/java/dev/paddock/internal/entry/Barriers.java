@@ -95,6 +95,9 @@ public final class Barriers {
   private static final class Known {
     final AtomicReference<@Nullable State> state = new AtomicReference<>();
     volatile long lastRaise;
+
+    /** Whether the marker had a timestamp when last seen. The state outlives a lost marker. */
+    volatile boolean stored;
   }
 
   private static final class Round {
@@ -223,9 +226,8 @@ public final class Barriers {
     return knownOf(label).lastRaise > count;
   }
 
-  boolean wasRaised(String label) {
-    State state = knownOf(label).state.get();
-    return state != null && state.millis > 0;
+  boolean hasTimestamp(String label) {
+    return knownOf(label).stored;
   }
 
   /** How long before it was read a marker was raised. */
@@ -437,19 +439,19 @@ public final class Barriers {
   /** Takes where a barrier is, as the answer to a command that was sent then. */
   private void tell(String label, long millis, long asOfNanos) {
     long now = env.nanoTime();
-    knownOf(label)
-        .state
-        .updateAndGet(
-            before -> {
-              if (before == null) {
-                return new State(millis, asOfNanos, now + SETTLING_NANOS);
-              }
-              boolean risen = millis > before.millis;
-              return new State(
-                  risen ? millis : before.millis,
-                  before.asOfNanos - asOfNanos > 0 ? before.asOfNanos : asOfNanos,
-                  risen ? now + SETTLING_NANOS : before.sinceNanos);
-            });
+    Known by = knownOf(label);
+    by.stored = millis > 0;
+    by.state.updateAndGet(
+        before -> {
+          if (before == null) {
+            return new State(millis, asOfNanos, now + SETTLING_NANOS);
+          }
+          boolean risen = millis > before.millis;
+          return new State(
+              risen ? millis : before.millis,
+              before.asOfNanos - asOfNanos > 0 ? before.asOfNanos : asOfNanos,
+              risen ? now + SETTLING_NANOS : before.sinceNanos);
+        });
   }
 
   /** A message says that a barrier was raised. It is kept only where somebody goes by it. */
@@ -461,6 +463,7 @@ public final class Barriers {
     State last = by.state.get();
     if (last == null || millis > last.millis) {
       versions.forget(label);
+      by.stored = true;
     }
     long now = env.nanoTime();
     by.state.updateAndGet(

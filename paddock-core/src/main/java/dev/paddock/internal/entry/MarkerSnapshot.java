@@ -126,7 +126,8 @@ public final class MarkerSnapshot {
       if (barriers.raisedSince(each.getKey(), raises)
           || (marker.barrierMillis() >= entry.loadStartMillis()
               && barriers.ageMillis(marker) <= queuedMillis)) {
-        return versioned(entry, entry.loadStartMillis());
+        // The timestamp alone would not do, because the marker may have been lost since.
+        return entry.withLoadStart(0);
       }
       start = Math.max(start, marker.barrierMillis() + 1);
     }

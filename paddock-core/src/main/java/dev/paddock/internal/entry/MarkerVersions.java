@@ -110,7 +110,7 @@ final class MarkerVersions {
   private Verdict judgeByLog(StoredEntry entry, TagLog log) {
     for (String tag : entry.tags()) {
       String label = Barriers.labelOf(tag);
-      if (!barriers.wasRaised(label) && log.mayContain(label)) {
+      if (!barriers.hasTimestamp(label) && log.mayContain(label)) {
         return Verdict.LOST;
       }
     }

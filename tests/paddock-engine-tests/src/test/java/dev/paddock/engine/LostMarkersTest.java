@@ -258,6 +258,21 @@ final class LostMarkersTest {
   }
 
   @Test
+  void valueWithoutVersions_isAMiss_forAProcessThatSawOnlyAnEarlierInvalidation() {
+    fleet.redis.setChannelsDenied(true);
+    Node a = node();
+    invalidate(a, TAG);
+    fleet.advance(SECOND);
+    put(unversioned(), "k", "red");
+    assertThat(a.lookup("k").value()).isEqualTo("put");
+
+    invalidate(node(), TAG);
+    lose(TAG);
+
+    assertThat(a.lookup("k").isMissing()).isTrue();
+  }
+
+  @Test
   void clear_outlastsLongLivedValuesWithoutVersions() {
     Node plain = fleet.node("plain", builder -> builder.timeToLive(MONTH));
     nodes.add(plain);
@@ -321,6 +336,25 @@ final class LostMarkersTest {
     fleet.env.await(CompletableFuture.allOf(first, queued), SECOND);
 
     assertThat(a.lookup("k").isMissing()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {TAG, ALL})
+  void slowPut_staysInvalid_ifTheMarkerOfALaterInvalidationIsLost(String marker) {
+    Node a = node();
+    put(a, "k", "red");
+    fleet.redis.setInterceptor(
+        request ->
+            request.runs("-- PUT:")
+                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ZERO)
+                : RequestFate.DELIVERED);
+    var first = a.cache.putAsync("k", "first");
+    var queued = a.cache.putAsync("k", "queued", a.cache.options().tags("red"));
+    invalidate(a, marker);
+    lose(marker);
+    fleet.env.await(CompletableFuture.allOf(first, queued), SECOND);
+
+    assertThat(node().lookup("k").isMissing()).isTrue();
   }
 
   @Test
