@@ -111,6 +111,12 @@ final class Changes {
     return blocking ? done : onExecutor(done);
   }
 
+  /** A replay can overtake the key's pending puts, so the key is queued again after them. */
+  private void queueRejected(StoreKey key, boolean hard) {
+    order.afterPending(key, () -> invalidations.queueKey(key, true));
+    invalidations.queueKey(key, hard);
+  }
+
   /** A future whose dependents never run on a thread of the store. */
   private CompletableFuture<@Nullable Void> onExecutor(CompletionStage<@Nullable Void> done) {
     CompletableFuture<@Nullable Void> view = new CompletableFuture<>();
@@ -144,7 +150,7 @@ final class Changes {
         "store",
         key,
         blocking,
-        () -> invalidations.queueKey(key, true),
+        () -> queueRejected(key, true),
         done -> {
           Consumer<StoreCallback<StoredEntry>> entry =
               cache.entries().forPut(key, payload, ttl, tags);
@@ -307,7 +313,7 @@ final class Changes {
         "invalidate",
         key,
         blocking,
-        () -> invalidations.queueKey(key, hard),
+        () -> queueRejected(key, hard),
         done -> order.submit(key, blocking, outdate(key, hard, acceptQueued, done)));
   }
 
@@ -326,7 +332,7 @@ final class Changes {
         "invalidate keys of cache",
         name,
         false,
-        () -> keys.forEach(key -> invalidations.queueKey(key, true)),
+        () -> keys.forEach(key -> queueRejected(key, true)),
         done -> {
           for (StoreKey key : keys) {
             CompletableFuture<@Nullable Void> one = new CompletableFuture<>();

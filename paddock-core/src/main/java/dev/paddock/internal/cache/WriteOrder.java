@@ -27,7 +27,8 @@ final class WriteOrder {
     PUT,
     INVALIDATE,
     EXPIRE,
-    WAIT
+    WAIT,
+    ACTION
   }
 
   /** Of consecutive queued writes of one kind only the last is sent; all get its result. */
@@ -92,6 +93,27 @@ final class WriteOrder {
     submit(key, false, new Write(Kind.WAIT, result, wait));
   }
 
+  /**
+   * Runs an action after the key's pending writes, if it has any. Consecutive calls share the first
+   * one's action, which keeps the queue bounded.
+   */
+  void afterPending(StoreKey key, Runnable action) {
+    Sender run =
+        (outage, done) -> {
+          action.run();
+          done.accept(true);
+        };
+    lock.lock();
+    try {
+      ArrayDeque<Write> queue = queues.get(key);
+      if (queue != null && (queue.isEmpty() || queue.getLast().kind != Kind.ACTION)) {
+        queue.add(new Write(Kind.ACTION, CompletableFuture.completedFuture(null), run));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private boolean enqueue(StoreKey key, boolean startQueue, Write write) {
     lock.lock();
     try {
@@ -147,6 +169,11 @@ final class WriteOrder {
     if (next == null) {
       // All together, so that they do not wait out one timeout each.
       queue.forEach(write -> write.send(true, ignored -> {}));
+      return;
+    }
+    if (next.kind == Kind.ACTION) {
+      // Not on the executor, so that it runs before the previous write is reported as complete.
+      next.send(false, again -> sendNext(key, again));
       return;
     }
     var unused =

@@ -76,13 +76,18 @@ public final class PendingInvalidations {
   /** Replays what {@link #hasTag} found, and reports the first failure. */
   public void replayTags(List<String> tags, Consumer<@Nullable StoreException> then) {
     List<Target> targets = queue.isEmpty() ? List.of() : queuedTags(tags);
-    if (targets.stream().anyMatch(target -> gateway.isOpen(target.key))) {
+    if (targets.stream().anyMatch(this::isUnreachable)) {
       then.accept(
           new StoreException(
               "an invalidation is still queued: the circuit breaker is open", null, false));
       return;
     }
     replay(targets, then);
+  }
+
+  /** A tag invalidation also writes to the log beside the cache's marker. */
+  private boolean isUnreachable(Target tag) {
+    return gateway.isOpen(tag.key) || gateway.isOpen(BarrierRequest.keyOf(space, null));
   }
 
   private void replay(List<Target> targets, Consumer<@Nullable StoreException> then) {

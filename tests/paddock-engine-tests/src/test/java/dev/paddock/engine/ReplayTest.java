@@ -116,7 +116,24 @@ final class ReplayTest {
   }
 
   private static boolean isBad(RedisRequest request) {
-    return request.keys().stream().anyMatch(key -> new String(key, UTF_8).contains("bad"));
+    return touches(request, "bad");
+  }
+
+  private static boolean touches(RedisRequest request, String keyPart) {
+    return request.keys().stream().anyMatch(key -> new String(key, UTF_8).contains(keyPart));
+  }
+
+  private void separateShardFor(String keyPart) {
+    fleet.storeWrapper =
+        store ->
+            (FillStore)
+                Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {FillStore.class},
+                    (proxy, method, args) ->
+                        method.getName().equals("shardOf")
+                            ? args[0].toString().contains(keyPart)
+                            : method.invoke(store, args));
   }
 
   private static List<String> keys(String prefix, int count) {
@@ -398,16 +415,7 @@ final class ReplayTest {
 
   @Test
   void deadShard_doesNotDelayOthers() {
-    fleet.storeWrapper =
-        store ->
-            (FillStore)
-                Proxy.newProxyInstance(
-                    getClass().getClassLoader(),
-                    new Class<?>[] {FillStore.class},
-                    (proxy, method, args) ->
-                        method.getName().equals("shardOf")
-                            ? args[0].toString().contains("bad")
-                            : method.invoke(store, args));
+    separateShardFor("bad");
     start(builder -> builder);
     down();
     fails(a.cache.invalidateAllAsync(keys("bad", 200)));
@@ -416,6 +424,21 @@ final class ReplayTest {
     fleet.advance(ofMillis(800));
     assertThat(get(b)).isEqualTo("v2");
     assertThat(a.cache.queuedInvalidations()).isEqualTo(200);
+  }
+
+  @Test
+  void queuedTag_delaysNoRead_whileTheShardOfItsLogIsSilent() {
+    separateShardFor("pdk:all:");
+    startTagged(builder -> builder);
+    network(
+        request -> touches(request, "pdk:all:") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    for (int i = 0; i < 3; i++) {
+      fails(Change.TAG.apply(a));
+    }
+    assertThat(a.paddock.state().silentShards()).isOne();
+    Answer answer = a.get("k");
+    assertThat(await(answer.future)).isEqualTo("v2");
+    assertThat(answer.took()).isEqualTo(Fleet.LOAD);
   }
 
   @Test
@@ -469,6 +492,27 @@ final class ReplayTest {
     assertThat(error(Change.INVALIDATE.apply(a))).isInstanceOf(TooManyCallsException.class);
     fleet.advance(ofMillis(800));
     assertThat(fleet.stored("k")).isNull();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"INVALIDATE", "INVALIDATE_ALL", "EXPIRE", "PUT"})
+  @Tag("ci")
+  void changeRejectedAsOverload_isNotUndoneByAnEarlierPut(Change change) {
+    start(builder -> builder);
+    network(
+        request ->
+            isBad(request)
+                ? RequestFate.LOST_REQUEST
+                : RequestFate.DELIVERED.delayed(ofMillis(20), ZERO));
+    var first = a.cache.putAsync("k", "first");
+    var second = a.cache.putAsync("k", "second");
+    for (int i = 0; i < 250_000; i++) {
+      var unused = a.cache.lookupAsync("bad");
+    }
+    assertThat(error(change.apply(a))).isInstanceOf(TooManyCallsException.class);
+    await(CompletableFuture.allOf(first, second));
+    assertThat(a.lookup("k").value()).isNull();
+    assertThat(b.lookup("k").value()).isNull();
   }
 
   @Test
