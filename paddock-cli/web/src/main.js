@@ -1,7 +1,7 @@
 import 'uplot/dist/uPlot.min.css';
 import './style.css';
 import { AnswerChart, Lanes, SourceChart, css, describe, drawKey } from './charts.js';
-import { RunModel } from './model.js';
+import { RunModel, headline } from './model.js';
 import { CHOICES, DEFAULTS, fromFragment, hasRelease, toFragment, toPlan, topologiesOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
 
@@ -210,6 +210,7 @@ class Side {
     show('waiting', free && s.strategy === 'paddock');
     show('fault', free);
     for (const name of ['topology', ...Object.keys(NUMBERS)]) show(name, reads(s));
+    if (experiment.fixedSizes) for (const name of ['callers', 'loadMillis', 'leaseMillis']) show(name, false);
     if (s.experiment === 'recipe') show('leaseMillis', false);
   }
 
@@ -239,7 +240,7 @@ class Side {
     const figure = (label, value, name, unit) => h('div', {}, h('dt', {}, label), h('dd', { 'data-figure': name }, `${value}`, unit ? ' ' : '', unit ? h('small', {}, unit) : ''));
     const waits = row.waitMillis;
     this.verdict.replaceChildren(
-      h('p', { class: row.met ? 'met yes' : 'met no' }, h('b', {}, row.met ? '✓ As expected' : '✗ Not as expected'), ' ', h('span', { class: 'observed' }, row.observed)),
+      h('p', { class: row.met ? 'met yes' : 'met no' }, h('b', {}, headline(row)), ' ', h('span', { class: 'observed' }, row.observed)),
       h('p', { class: 'expected' }, h('span', {}, 'Expected: '), row.expected),
       !this.model.isMeasured()
         ? ''
@@ -300,6 +301,7 @@ class Side {
 
 function planText(s) {
   if (!reads(s)) return 'dedicated servers';
+  if (experimentOf(s).fixedSizes) return `${s.processes} processes · ${CHOICES.topology[s.topology]}`;
   const parts = [`${s.processes} processes of ${s.callers} callers`, `load ${s.loadMillis} ms`, s.experiment === 'recipe' ? 'lock outlasts the load' : `lease ${s.leaseMillis} ms`, CHOICES.topology[s.topology]];
   if (s.experiment === 'free') {
     parts.push(CHOICES.strategy[s.strategy]);
@@ -570,7 +572,7 @@ function exportPng() {
     text(`${side.name.toUpperCase()}  ${side.model.settings.experiment}`, 700, 17, '--ink');
     text(planText(side.model.settings), 400, 12, '--ink-soft');
     if (side.model.row) {
-      text(`${side.model.row.met ? '✓ As expected' : '✗ Not as expected'}: ${side.model.row.observed}`, 600, 13, side.model.row.met ? '--accepted-ink' : '--refused-ink');
+      text(`${headline(side.model.row)}: ${side.model.row.observed}`, 600, 13, side.model.row.met ? '--accepted-ink' : '--refused-ink');
     }
     for (const each of side.element.querySelectorAll('.chart')) {
       const canvas = each.querySelector('.plot canvas');

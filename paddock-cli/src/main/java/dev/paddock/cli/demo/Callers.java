@@ -68,7 +68,7 @@ final class Callers {
         reports.accept(new Report.AllAsked(run.round()));
       }
       answers.add(ask(askedMicros));
-      while (run.again() && !stopped.get()) {
+      for (int reads = 1; (run.again() || reads < run.reads()) && !stopped.get(); reads++) {
         answers.add(ask(WallClock.micros()));
       }
     } catch (InterruptedException e) {

@@ -102,7 +102,10 @@ final class Catalogue {
           new MovedSlot(),
           new KilledMaster(),
           new TwoHolders(),
-          new LostMinority());
+          new LostMinority(),
+          new ColdStart(ColdStart.Variant.CONTROL, null),
+          new ColdStart(ColdStart.Variant.LIMITED, null),
+          new ColdStart(ColdStart.Variant.KILLED, null));
 
   private Catalogue() {}
 

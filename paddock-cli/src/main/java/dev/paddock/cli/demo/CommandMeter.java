@@ -294,8 +294,8 @@ final class CommandMeter implements AutoCloseable {
     }
   }
 
-  @Override
-  public void close() {
+  /** Disconnects from the servers until the next {@link #begin()}. */
+  void suspend() {
     List<Watched> all;
     lock.lock();
     try {
@@ -306,6 +306,11 @@ final class CommandMeter implements AutoCloseable {
     }
     // Not under the lock: closing waits for the thread that tells of the loss of a connection.
     all.forEach(each -> each.monitor.close());
+  }
+
+  @Override
+  public void close() {
+    suspend();
     taps.close();
   }
 }

@@ -162,11 +162,15 @@ final class Demo implements AutoCloseable {
    * @throws InterruptedException if the thread was interrupted
    */
   Row run(Experiment experiment, Settings sizes) throws IOException, InterruptedException {
-    settings = sizes;
+    resize(experiment.sizes(sizes));
     runs++;
-    fleet.shrink(sizes.processes());
-    warmUps = WarmUp.of(List.of(experiment), sizes);
+    warmUps = WarmUp.of(List.of(experiment), settings);
     return repeat(experiment);
+  }
+
+  private void resize(Settings sizes) {
+    settings = sizes;
+    fleet.shrink(sizes.processes());
   }
 
   /**
@@ -179,11 +183,13 @@ final class Demo implements AutoCloseable {
    */
   List<Row> run(List<Experiment> experiments) throws IOException, InterruptedException {
     List<Row> rows = new ArrayList<>();
+    Settings given = settings;
     warmUps = WarmUp.of(experiments, settings);
     progress.printf("Starting %d processes.%n", settings.processes());
     fillFleet();
     for (int i = 0; i < experiments.size(); i++) {
       Experiment experiment = experiments.get(i);
+      resize(experiment.sizes(given));
       progress.printf("[%d/%d] %s ", i + 1, experiments.size(), experiment.name());
       progress.flush();
       long startNanos = System.nanoTime();
@@ -210,7 +216,7 @@ final class Demo implements AutoCloseable {
       if (finding.verdict().met()) {
         met++;
       }
-      if (shown == null || shown.verdict().met()) {
+      if (shown == null || severity(finding) > severity(shown) || severity(shown) == 0) {
         shown = finding;
       }
     }
@@ -218,6 +224,12 @@ final class Demo implements AutoCloseable {
       throw new IllegalArgumentException("nothing was run");
     }
     return row(experiment, shown, met);
+  }
+
+  /** Of repeated runs, the first failure is shown, else the first missed target, else the last. */
+  private static int severity(Finding finding) {
+    ColdStartFigures figures = finding.coldStart();
+    return !finding.verdict().met() ? 2 : figures != null && figures.missedTarget() != null ? 1 : 0;
   }
 
   private Row row(Experiment experiment, Finding finding, int met) {
@@ -228,7 +240,7 @@ final class Demo implements AutoCloseable {
               + " of "
               + settings.repeat()
               + " times as expected; "
-              + (finding.verdict().met() ? "last: " : "first failure: ")
+              + List.of("last: ", "first miss: ", "first failure: ").get(severity(finding))
               + observed;
     }
     return new Row(
@@ -242,7 +254,8 @@ final class Demo implements AutoCloseable {
         finding.redisCommands(),
         experiment.expected(settings),
         observed,
-        finding.verdict().met());
+        finding.verdict().met(),
+        finding.coldStart());
   }
 
   /**
@@ -315,7 +328,8 @@ final class Demo implements AutoCloseable {
 
   private void removeKeys() {
     // Leases have names of another shape that end with the name of the key they are for.
-    for (String pattern : List.of(prefix + "*", "pdk:*:" + prefix + "*")) {
+    for (String pattern :
+        List.of(prefix + "*", "pdk:*:" + prefix + "*", "pdk:limit:{" + prefix + "*")) {
       ScanIterator<String> keys =
           ScanIterator.scan(redis.commands(), ScanArgs.Builder.matches(pattern).limit(1000));
       while (keys.hasNext()) {

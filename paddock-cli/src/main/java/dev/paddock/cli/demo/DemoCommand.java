@@ -44,8 +44,14 @@ import picocli.CommandLine.Spec;
       "                   nearest-rank percentiles; without a value, the whole wait",
       "  redisCommands    client commands on the experiment's keys, counted by MONITOR",
       "                   and excluding those inside scripts; null if MONITOR fails",
+      "  coldStart        only in cold-start experiments, which count no commands:",
+      "    loadsPerSecond, throughputPercent  from the first load to the last",
+      "    leastSharePercent  the fewest loads of a process, against an equal share",
+      "    killed         a killed process's permits, and the ms until their reuse",
+      "    missedTarget   a missed timing target; does not change the exit code",
       "",
       "Examples:",
+      "  ./paddock demo --only cold-start",
       "  ./paddock demo --topology sentinel",
       "  ./paddock demo --topology cluster --only paddock-migrated,paddock-failover --repeat 5",
       "  ./paddock demo --redis rediss://user:password@redis.example.org:6380",
@@ -59,6 +65,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false)
 public final class DemoCommand implements Callable<Integer> {
   private static final int MIN_CALLERS = 5;
+  private static final List<Integer> COLD_START_FLEETS = List.of(4, 8);
 
   /** What an experiment takes besides loads, on a machine that is very busy. */
   private static final Duration BESIDES_LOADS = Duration.ofSeconds(60);
@@ -101,7 +108,10 @@ public final class DemoCommand implements Callable<Integer> {
       names = "--only",
       paramLabel = "NAME",
       split = ",",
-      description = "run only these experiments: ${COMPLETION-CANDIDATES}",
+      description =
+          "run only these experiments: ${COMPLETION-CANDIDATES}. The last three run only when"
+              + " named, and cold-start selects all three: with 4 and 8 processes unless"
+              + " --processes is given, and with fixed callers, load time and lease",
       completionCandidates = ExperimentNames.class)
   private List<String> only = new ArrayList<>();
 
@@ -293,9 +303,23 @@ public final class DemoCommand implements Callable<Integer> {
         throw refused("--only: " + each.name() + " " + needs(each));
       }
     }
-    return possible.stream()
-        .filter(experiment -> names.isEmpty() || names.contains(experiment.name()))
-        .toList();
+    List<Experiment> chosen = new ArrayList<>();
+    List<ColdStart> coldStarts = new ArrayList<>();
+    for (Experiment each : possible) {
+      if (each instanceof ColdStart coldStart) {
+        if (names.contains(ColdStart.NAME) || names.contains(each.name())) {
+          coldStarts.add(coldStart);
+        }
+      } else if (names.isEmpty() || names.contains(each.name())) {
+        chosen.add(each);
+      }
+    }
+    if (spec != null && spec.commandLine().getParseResult().hasMatchedOption("--processes")) {
+      chosen.addAll(coldStarts);
+    } else {
+      COLD_START_FLEETS.forEach(size -> coldStarts.forEach(each -> chosen.add(each.with(size))));
+    }
+    return chosen;
   }
 
   private static String needs(Experiment experiment) {

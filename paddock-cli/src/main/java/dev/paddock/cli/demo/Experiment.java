@@ -60,6 +60,11 @@ interface Experiment {
    */
   Finding run(Stage stage) throws IOException, InterruptedException;
 
+  /** Returns the sizes that it runs with, given those that the user chose. */
+  default Settings sizes(Settings given) {
+    return given;
+  }
+
   /** Returns the workload, under whose heading the result is shown. */
   default Workload workload() {
     return strategies().isEmpty() ? Workload.LEASES : Workload.FAULTS;

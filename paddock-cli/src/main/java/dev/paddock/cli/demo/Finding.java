@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param longestStallMillis for how long a process was held up at worst: could not get through to
  *     Redis or, where that decides, had callers that asked late
  * @param verdict whether it is as expected
+ * @param coldStart the figures of a cold start; null in other experiments
  */
 record Finding(
     int loads,
@@ -27,7 +28,8 @@ record Finding(
     Waits waits,
     @Nullable Long redisCommands,
     long longestStallMillis,
-    Verdict verdict) {
+    Verdict verdict,
+    @Nullable ColdStartFigures coldStart) {
 
   /**
    * Puts a finding together.
@@ -55,7 +57,8 @@ record Finding(
         Waits.of(answers, loads),
         redisCommands,
         longestStallMillis,
-        verdict);
+        verdict,
+        null);
   }
 
   /**
@@ -65,7 +68,7 @@ record Finding(
    * @return a finding that is not as expected
    */
   static Finding none(String why) {
-    return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, new Verdict(false, why));
+    return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, new Verdict(false, why), null);
   }
 
   /**
@@ -82,6 +85,20 @@ record Finding(
         waits,
         redisCommands,
         longestStallMillis,
-        new Verdict(verdict.met(), verdict.excusable(), verdict.observed() + " (" + remark + ")"));
+        new Verdict(verdict.met(), verdict.excusable(), verdict.observed() + " (" + remark + ")"),
+        coldStart);
+  }
+
+  /** Adds the figures of a cold start. */
+  Finding with(ColdStartFigures figures) {
+    return new Finding(
+        loads,
+        mostAtOnce,
+        staleAnswers,
+        waits,
+        redisCommands,
+        longestStallMillis,
+        verdict,
+        figures);
   }
 }

@@ -30,6 +30,7 @@ final class Journal {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
+  private final Condition changedBesidesLoads = lock.newCondition();
   private final List<Entry> entries = new ArrayList<>();
   private final @Nullable Consumer<Entry> watcher;
   private long deadlineNanos = System.nanoTime();
@@ -127,6 +128,9 @@ final class Journal {
     try {
       entries.add(new Entry(process, report));
       changed.signalAll();
+      if (!(report instanceof Report.LoadBegan || report instanceof Report.LoadEnded)) {
+        changedBesidesLoads.signalAll();
+      }
     } finally {
       lock.unlock();
     }
@@ -169,6 +173,17 @@ final class Journal {
    * @throws InterruptedException if the thread was interrupted
    */
   <T> T await(String what, Function<List<Entry>, @Nullable T> find) throws InterruptedException {
+    return await(what, find, changed);
+  }
+
+  /** Like {@link #await}, but does not search the journal again for each of thousands of loads. */
+  <T> T awaitBesidesLoads(String what, Function<List<Entry>, @Nullable T> find)
+      throws InterruptedException {
+    return await(what, find, changedBesidesLoads);
+  }
+
+  private <T> T await(String what, Function<List<Entry>, @Nullable T> find, Condition wakeUp)
+      throws InterruptedException {
     lock.lock();
     try {
       while (true) {
@@ -187,7 +202,7 @@ final class Journal {
                   + what
                   + "; try fewer --processes or --callers");
         }
-        boolean inTime = changed.await(left, TimeUnit.NANOSECONDS);
+        boolean inTime = wakeUp.await(left, TimeUnit.NANOSECONDS);
         if (!inTime) {
           deadlineNanos = System.nanoTime();
         }

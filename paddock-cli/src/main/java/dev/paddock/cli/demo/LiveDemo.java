@@ -53,7 +53,8 @@ public final class LiveDemo implements AutoCloseable {
   /**
    * Lists what can be run.
    *
-   * @return a JSON array: name, summary, topologies, group and workload
+   * @return a JSON array: name, summary, topologies, group, workload, and whether callers, load
+   *     time and lease are fixed
    */
   public static String catalogue() {
     List<Entry> entries = new ArrayList<>();
@@ -69,7 +70,8 @@ public final class LiveDemo implements AutoCloseable {
                       ? "paddock"
                       : "recipes",
               each.workload().title,
-              each.workload().description));
+              each.workload().description,
+              each instanceof ColdStart));
     }
     return Json.write(entries);
   }
@@ -244,7 +246,8 @@ public final class LiveDemo implements AutoCloseable {
       List<String> topologies,
       String group,
       String workload,
-      String workloadDescription) {}
+      String workloadDescription,
+      boolean fixedSizes) {}
 
   private record Begun(String t, long at) {}
 

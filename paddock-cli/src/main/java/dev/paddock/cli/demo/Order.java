@@ -78,6 +78,7 @@ sealed interface Order {
    * @param cell what they read
    * @param callers how many of them
    * @param startAtMicros when all of them ask, in microseconds since 1970
+   * @param reads how often each asks, one read after another
    * @param again whether each asks again once it is answered, until {@link Stop}
    * @param patienceMillis how long a recipe tries before it gives up
    */
@@ -87,6 +88,7 @@ sealed interface Order {
       Cell cell,
       int callers,
       long startAtMicros,
+      int reads,
       boolean again,
       long patienceMillis)
       implements Order {}

@@ -5,7 +5,9 @@
 package dev.paddock.cli.demo;
 
 import dev.paddock.Cache;
+import dev.paddock.CacheBuilder;
 import dev.paddock.CallOptions;
+import dev.paddock.LoadLimit;
 import dev.paddock.Lookup;
 import dev.paddock.Paddock;
 import dev.paddock.jackson.JacksonCodec;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Paddock, used as anybody would use it. */
@@ -25,6 +28,8 @@ final class PaddockReading implements Reading {
   private final String prefix;
   private final ConcurrentMap<String, Cache<String, Leaderboard>> caches;
   private final Strategy strategy;
+  private final String newKeyPrefix = ProcessHandle.current().pid() + "-";
+  private final AtomicLong newKeys = new AtomicLong();
 
   PaddockReading(Paddock paddock, Source source, String prefix) {
     this(paddock, source, prefix, new ConcurrentHashMap<>(), Strategy.PADDOCK_FRESH);
@@ -61,12 +66,29 @@ final class PaddockReading implements Reading {
     return new PaddockReading(paddock, source, prefix, caches, Strategy.PADDOCK_IMPATIENT);
   }
 
+  /** Returns the same, for callers that read a new key each time under the strategy's limit. */
+  PaddockReading limited(Strategy limit) {
+    return new PaddockReading(paddock, source, prefix, caches, limit);
+  }
+
+  private CacheBuilder<String, Leaderboard> builder(Cell cell) {
+    CacheBuilder<String, Leaderboard> builder =
+        paddock.cache(cell.name(), JacksonCodec.of(Leaderboard.class));
+    return switch (strategy) {
+      case PADDOCK_PROCESS_LIMIT -> builder.maxConcurrentLoads(ColdStart.LIMIT);
+      case PADDOCK_FLEET_LIMIT ->
+          builder.loadLimit(
+              new LoadLimit(
+                  prefix + cell.name(), ColdStart.LIMIT, Duration.ofMillis(cell.leaseMillis())));
+      default -> builder;
+    };
+  }
+
   private Cache<String, Leaderboard> cache(Cell cell) {
     return caches.computeIfAbsent(
         cell.name(),
         name ->
-            paddock
-                .<String, Leaderboard>cache(name, JacksonCodec.of(Leaderboard.class))
+            builder(cell)
                 .loader((key, context) -> source.load(cell))
                 .keyPrefix(prefix)
                 .timeToLive(Duration.ofMillis(Cell.TIME_TO_LIVE_MILLIS))
@@ -82,6 +104,9 @@ final class PaddockReading implements Reading {
   @Override
   public @Nullable Leaderboard read(Cell cell, Terms terms) {
     Cache<String, Leaderboard> cache = cache(cell);
+    if (strategy.readsNewKeys()) {
+      return cache.get(newKeyPrefix + newKeys.incrementAndGet());
+    }
     if (strategy == Strategy.PADDOCK_STALE) {
       return cache.get(Cell.KEY);
     }

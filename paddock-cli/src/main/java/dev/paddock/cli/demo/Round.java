@@ -94,7 +94,8 @@ final class Round {
     List<Report.Answer> answers = new ArrayList<>();
     Map<String, Long> events = new TreeMap<>();
     long stall = 0;
-    for (Report.Answered answered : journal.await("answer for each caller", this::answered)) {
+    for (Report.Answered answered :
+        journal.awaitBesidesLoads("answer for each caller", this::answered)) {
       answers.addAll(answered.answers());
       answered.events().forEach((name, count) -> events.merge(name, count, Long::sum));
       stall = Math.max(stall, answered.longestStallMillis());

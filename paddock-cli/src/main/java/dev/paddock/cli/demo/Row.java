@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param expected what was expected
  * @param observed what was seen
  * @param met whether the two agree
+ * @param coldStart the figures of a cold start; absent in other experiments
  */
 record Row(
     String name,
@@ -32,4 +34,5 @@ record Row(
     @Nullable Long redisCommands,
     String expected,
     String observed,
-    boolean met) {}
+    boolean met,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ColdStartFigures coldStart) {}

@@ -222,7 +222,7 @@ final class Stage {
    * @return the run
    */
   Round askOnce(Strategy strategy, Cell cell) {
-    return ask(strategy, cell, settings.callers(), false, WarmUp.NO_HURRY_MILLIS);
+    return ask(strategy, cell, settings.callers(), 1, false, WarmUp.NO_HURRY_MILLIS);
   }
 
   /**
@@ -233,7 +233,7 @@ final class Stage {
    * @return the run
    */
   Round askAgain(Strategy strategy, Cell cell) {
-    return ask(strategy, cell, settings.callers(), true, WarmUp.NO_HURRY_MILLIS);
+    return ask(strategy, cell, settings.callers(), 1, true, WarmUp.NO_HURRY_MILLIS);
   }
 
   /**
@@ -245,13 +245,19 @@ final class Stage {
    * @return the run
    */
   Round askImpatiently(Strategy strategy, Cell cell, long patienceMillis) {
-    return ask(strategy, cell, settings.callers(), false, patienceMillis);
+    return ask(strategy, cell, settings.callers(), 1, false, patienceMillis);
   }
 
-  private Round ask(Strategy strategy, Cell cell, int callers, boolean again, long patienceMillis) {
+  /** Has all callers start at the same instant and read {@code reads} times each. */
+  Round askRepeatedly(Strategy strategy, Cell cell, int reads) {
+    return ask(strategy, cell, settings.callers(), reads, false, WarmUp.NO_HURRY_MILLIS);
+  }
+
+  private Round ask(
+      Strategy strategy, Cell cell, int callers, int reads, boolean again, long patienceMillis) {
     long id = ++rounds;
     long startAtMicros = WallClock.micros() + LEAD_MICROS;
-    toAll(new Order.Run(id, strategy, cell, callers, startAtMicros, again, patienceMillis));
+    toAll(new Order.Run(id, strategy, cell, callers, startAtMicros, reads, again, patienceMillis));
     Set<Integer> all = IntStream.range(0, settings.processes()).boxed().collect(Collectors.toSet());
     return new Round(id, journal, fleet, startAtMicros, all);
   }
@@ -427,8 +433,15 @@ final class Stage {
       for (int i = 0; i < WARM_UPS; i++) {
         Cell cell = cell("warm-up-" + i + each.strategy());
         seedExpired(each.strategy(), cell);
-        ask(each.strategy(), cell, each.callers(), false, each.patienceMillis()).await();
+        ask(each.strategy(), cell, each.callers(), 1, false, each.patienceMillis()).await();
       }
+    }
+  }
+
+  /** Stops MONITOR, which slows Redis down, until {@link #countCommands()}. */
+  void stopCountingCommands() {
+    if (meter != null) {
+      meter.suspend();
     }
   }
 

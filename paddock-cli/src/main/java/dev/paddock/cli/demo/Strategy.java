@@ -27,7 +27,11 @@ enum Strategy {
   /** Paddock; callers take a stale value. */
   PADDOCK_STALE,
   /** Paddock; callers wait for as long as a lease lasts, then they are told when to retry. */
-  PADDOCK_IMPATIENT;
+  PADDOCK_IMPATIENT,
+  /** Paddock; every read is of a new key, under {@code maxConcurrentLoads}. */
+  PADDOCK_PROCESS_LIMIT,
+  /** Paddock; every read is of a new key, under a {@code loadLimit}. */
+  PADDOCK_FLEET_LIMIT;
 
   /**
    * Tells whether Paddock does it.
@@ -35,6 +39,13 @@ enum Strategy {
    * @return false for the recipes
    */
   boolean isPaddock() {
-    return this == PADDOCK_FRESH || this == PADDOCK_STALE || this == PADDOCK_IMPATIENT;
+    return this == PADDOCK_FRESH
+        || this == PADDOCK_STALE
+        || this == PADDOCK_IMPATIENT
+        || readsNewKeys();
+  }
+
+  boolean readsNewKeys() {
+    return this == PADDOCK_PROCESS_LIMIT || this == PADDOCK_FLEET_LIMIT;
   }
 }

@@ -23,6 +23,45 @@ final class Table {
       List<Experiment> experiments,
       List<Row> rows,
       boolean verbose) {
+    boolean onlyColdStarts = experiments.stream().allMatch(ColdStart.class::isInstance);
+    List<String> lines =
+        onlyColdStarts
+            ? new ArrayList<>(List.of("Redis " + redisVersion + "."))
+            : head(settings, redisVersion, rows);
+    for (Workload workload : Workload.values()) {
+      List<String> section = new ArrayList<>();
+      for (int i = 0; i < rows.size(); i++) {
+        if (experiments.get(i).workload() == workload) {
+          addRow(section, experiments.get(i), rows.get(i), verbose);
+        }
+      }
+      if (!section.isEmpty()) {
+        lines.add("-- " + workload.title + " " + "-".repeat(WIDTH - 4 - workload.title.length()));
+        lines.addAll(wrap(workload.description, WIDTH));
+        if (workload == Workload.COLD_START) {
+          lines.add(
+              coldStartColumns(
+                  "experiment",
+                  "processes",
+                  "loads",
+                  "concurrent",
+                  "loads/s",
+                  "least share",
+                  "max ms",
+                  "permits back",
+                  "expected"));
+        }
+        lines.addAll(section);
+      }
+    }
+    lines.add("");
+    lines.add(
+        "Times are waits beyond the load itself." + (verbose ? "" : " Use --verbose for details."));
+    addConclusion(lines, rows);
+    return String.join("\n", lines) + "\n";
+  }
+
+  private static List<String> head(Settings settings, String redisVersion, List<Row> rows) {
     List<String> lines =
         wrap(
             String.format(
@@ -50,42 +89,28 @@ final class Table {
             "max ms",
             "Redis cmds",
             "expected"));
-    for (Workload workload : Workload.values()) {
-      List<String> section = new ArrayList<>();
-      for (int i = 0; i < rows.size(); i++) {
-        if (experiments.get(i).workload() == workload) {
-          addRow(section, experiments.get(i), rows.get(i), verbose);
-        }
-      }
-      if (!section.isEmpty()) {
-        lines.add("-- " + workload.title + " " + "-".repeat(WIDTH - 4 - workload.title.length()));
-        lines.addAll(wrap(workload.description, WIDTH));
-        lines.addAll(section);
-      }
-    }
-    lines.add("");
-    lines.add(
-        "Times are waits beyond the load itself." + (verbose ? "" : " Use --verbose for details."));
-    addConclusion(lines, rows);
-    return String.join("\n", lines) + "\n";
+    return lines;
   }
 
   private static void addRow(List<String> lines, Experiment experiment, Row row, boolean verbose) {
     String met = row.met() ? "yes" : "NO";
     Waits waits = row.waitMillis();
     lines.add(
-        experiment.workload() == Workload.LEASES
-            ? columns(row.name(), "-", "-", "-", "-", "-", "-", "-", met)
-            : columns(
-                row.name(),
-                row.loads(),
-                row.mostLoadsAtOnce(),
-                row.staleAnswers(),
-                waits.p50(),
-                waits.p99(),
-                waits.max(),
-                row.redisCommands() == null ? "?" : row.redisCommands(),
-                met));
+        switch (experiment.workload()) {
+          case LEASES -> columns(row.name(), "-", "-", "-", "-", "-", "-", "-", met);
+          case COLD_START -> coldStartLine(row, met);
+          default ->
+              columns(
+                  row.name(),
+                  row.loads(),
+                  row.mostLoadsAtOnce(),
+                  row.staleAnswers(),
+                  waits.p50(),
+                  waits.p99(),
+                  waits.max(),
+                  row.redisCommands() == null ? "?" : row.redisCommands(),
+                  met);
+        });
     if (verbose || !row.met()) {
       for (String detail :
           List.of(
@@ -93,6 +118,30 @@ final class Table {
         wrap(detail, WIDTH - INDENT.length()).forEach(line -> lines.add(INDENT + line));
       }
     }
+  }
+
+  private static String coldStartLine(Row row, String met) {
+    ColdStartFigures figures = row.coldStart();
+    if (figures == null) {
+      return coldStartColumns(row.name(), row.processes(), "-", "-", "-", "-", "-", "-", met);
+    }
+    ColdStartFigures.Permits killed = figures.killed();
+    return coldStartColumns(
+        row.name(),
+        row.processes(),
+        row.loads(),
+        row.mostLoadsAtOnce(),
+        killed == null
+            ? figures.loadsPerSecond() + " (" + figures.throughputPercent() + " %)"
+            : "-",
+        figures.leastSharePercent() + " %",
+        row.waitMillis().max(),
+        killed == null ? "-" : killed.returnMillis() + " ms",
+        row.met() && figures.missedTarget() != null ? "slow" : met);
+  }
+
+  private static String coldStartColumns(Object... cells) {
+    return String.format("%-18s %9s %5s %10s %13s %11s %6s %12s %s", cells);
   }
 
   private static void addConclusion(List<String> lines, List<Row> rows) {
@@ -112,10 +161,30 @@ final class Table {
     if (costs.size() > 1) {
       lines.addAll(wrap("One expiry cost " + String.join(", ", costs) + ".", WIDTH));
     }
+    int missed = 0;
+    for (Row row : rows) {
+      ColdStartFigures figures = row.coldStart();
+      if (figures != null && figures.missedTarget() != null) {
+        missed++;
+        lines.addAll(
+            wrap(
+                "MISSED by "
+                    + row.name()
+                    + " with "
+                    + row.processes()
+                    + " processes: "
+                    + figures.missedTarget()
+                    + ".",
+                WIDTH));
+      }
+    }
     long failed = rows.stream().filter(row -> !row.met()).count();
     lines.add(
         failed == 0
-            ? "All " + rows.size() + " came out as expected."
+            ? "All "
+                + rows.size()
+                + " came out as expected"
+                + (missed == 0 ? "." : ", apart from timing.")
             : failed + " of " + rows.size() + " did NOT come out as expected.");
   }
 

@@ -119,7 +119,7 @@ final class TwoHolders implements Experiment {
 
   /** Under a lease there are holders instead of loads, and nobody asks for a value. */
   static Finding finding(Verdict verdict) {
-    return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, verdict);
+    return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, verdict, null);
   }
 
   /** What the holders write. */

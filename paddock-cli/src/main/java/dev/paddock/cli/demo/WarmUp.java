@@ -54,6 +54,7 @@ record WarmUp(Strategy strategy, int callers, long patienceMillis) {
       case RECIPE, RECIPE_PLAIN_DEL -> Strategy.RECIPE;
       case CHECK_THEN_SET, SETNX_THEN_EXPIRE, PLAIN_DEL, TOKEN_RELEASE -> Strategy.TOKEN_RELEASE;
       case PADDOCK_FRESH, PADDOCK_STALE, PADDOCK_IMPATIENT -> Strategy.PADDOCK_FRESH;
+      case PADDOCK_PROCESS_LIMIT, PADDOCK_FLEET_LIMIT -> Strategy.PADDOCK_FLEET_LIMIT;
     };
   }
 }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,6 +44,7 @@ public final class WorkerCommand implements Callable<Integer> {
   private final ReentrantLock outputLock = new ReentrantLock();
   private final ConcurrentMap<Long, Callers> runs = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Map<String, LongAdder>> events = new ConcurrentHashMap<>();
+  private final Set<String> cellsOfManyKeys = ConcurrentHashMap.newKeySet();
   private final AtomicReference<@Nullable String> beingSeeded = new AtomicReference<>();
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
@@ -100,6 +102,10 @@ public final class WorkerCommand implements Callable<Integer> {
   }
 
   private void noteEvent(PrintStream output, CacheEvent event, boolean watched) {
+    // Reporting the leases and fills of thousands of keys would slow the loads being measured.
+    if (cellsOfManyKeys.contains(event.cache())) {
+      return;
+    }
     // What the stall meter asks for, and what it takes to set up, is no part of the experiment.
     if (watched
         && !event.cache().equals(StallMeter.NAME)
@@ -161,6 +167,9 @@ public final class WorkerCommand implements Callable<Integer> {
       readings.put(Strategy.PADDOCK_FRESH, paddock);
       readings.put(Strategy.PADDOCK_STALE, paddock.allowingStale());
       readings.put(Strategy.PADDOCK_IMPATIENT, paddock.impatient());
+      for (Strategy limit : List.of(Strategy.PADDOCK_PROCESS_LIMIT, Strategy.PADDOCK_FLEET_LIMIT)) {
+        readings.put(limit, paddock.limited(limit));
+      }
     }
 
     private Reading reading(Strategy strategy) {
@@ -195,6 +204,9 @@ public final class WorkerCommand implements Callable<Integer> {
     }
 
     private void start(Order.Run run) {
+      if (run.strategy().readsNewKeys()) {
+        cellsOfManyKeys.add(run.cell().name());
+      }
       stalls.begin(run.cell());
       Callers callers =
           new Callers(

@@ -16,7 +16,19 @@ enum Workload {
       "No cache: callers keep asking for one lock for "
           + UnsharedLoads.LOADS_LONG
           + " load times, and every holder loads. Compare these only with each other."),
-  LEASES("Distributed locks", "No cache and no loads: a lease is held while servers fail.");
+  LEASES("Distributed locks", "No cache and no loads: a lease is held while servers fail."),
+  COLD_START(
+      "Cold start",
+      ColdStart.CALLERS
+          + " callers in each process read "
+          + ColdStart.KEYS
+          + " different uncached keys in all. A load takes "
+          + ColdStart.LOAD_MILLIS
+          + " ms. The limit is "
+          + ColdStart.LIMIT
+          + " concurrent loads: per process in the control, otherwise fleet-wide with a "
+          + ColdStart.LEASE_MILLIS / 1000
+          + " s lease.");
 
   final String title;
   final String description;

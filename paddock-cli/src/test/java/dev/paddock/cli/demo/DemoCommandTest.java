@@ -7,6 +7,7 @@ package dev.paddock.cli.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,8 +52,34 @@ final class DemoCommandTest {
   }
 
   @Test
-  void experiments_noneChosen_areAll() {
-    assertThat(parsed().experiments()).hasSize(17).isEqualTo(Catalogue.on(Topology.STANDALONE));
+  void experiments_noneChosen_areAllButColdStarts() {
+    assertThat(parsed().experiments())
+        .hasSize(17)
+        .isEqualTo(
+            Catalogue.on(Topology.STANDALONE).stream()
+                .filter(each -> each.workload() != Workload.COLD_START)
+                .toList());
+  }
+
+  @Test
+  void experiments_coldStart_hasControlLimitAndKillOnBothFleets() {
+    assertThat(fleets("--only=cold-start"))
+        .containsExactly(
+            "cold-start-control 4",
+            "cold-start 4",
+            "cold-start-killed 4",
+            "cold-start-control 8",
+            "cold-start 8",
+            "cold-start-killed 8");
+    assertThat(fleets("--only=cold-start-killed", "--processes=4"))
+        .containsExactly("cold-start-killed 4");
+  }
+
+  private static List<String> fleets(String... options) {
+    DemoCommand command = parsed(options);
+    return command.experiments().stream()
+        .map(each -> each.name() + " " + each.sizes(command.settings()).processes())
+        .toList();
   }
 
   @ParameterizedTest

@@ -94,6 +94,27 @@ final class DemoIT {
     assertThat(run.json().experiments()).extracting(Row::met).containsExactly(true, true, true);
   }
 
+  /** Asserts nothing about throughput or the time to return permits: both depend on the machine. */
+  @Test
+  @Tag("any-jdk")
+  void demo_coldStart_onlyTheFleetWideLimitProtectsTheSource() throws Exception {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      DemoJar.Run run = run("--only=cold-start", "--redis=" + server.uri(), "--json");
+
+      assertThat(run.exitCode()).describedAs(run.err() + run.out()).isZero();
+      List<Row> rows = run.json().experiments();
+      assertThat(rows)
+          .extracting(Row::name)
+          .containsExactly("cold-start-control", "cold-start", "cold-start-killed");
+      assertThat(rows.subList(0, 2)).extracting(Row::loads).containsOnly(ColdStart.KEYS);
+      assertThat(rows.get(0).mostLoadsAtOnce()).isBetween(17, 32);
+      assertThat(rows.get(1).mostLoadsAtOnce()).isBetween(1, 16);
+      assertThat(rows.get(2).mostLoadsAtOnce()).isEqualTo(16);
+      assertThat(rows.get(2).observed()).contains("permits were in use again");
+      assertThat(server.console().snapshot()).isEmpty();
+    }
+  }
+
   @Test
   void demo_redisOfSomebodyElse_leavesItsKeysAndNoneOfItsOwn() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {

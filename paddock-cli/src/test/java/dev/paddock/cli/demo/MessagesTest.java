@@ -23,7 +23,7 @@ final class MessagesTest {
         new Order.Aggregation(200, true, false, true, false),
         new Order.LetGo(List.of(1_000_001L)),
         new Order.InvalidationReturned(1_700_000_000_000_000L),
-        new Order.Run(1, Strategy.PADDOCK_STALE, CELL, 50, 1_700_000_000_000_000L, true, 60_000),
+        new Order.Run(1, Strategy.PADDOCK_STALE, CELL, 50, 1_700_000_000_000_000L, 3, true, 60_000),
         new Order.Stop(1),
         new Order.Seed(Strategy.UNPROTECTED, CELL),
         new Order.Invalidate(Strategy.PADDOCK_FRESH, CELL),

@@ -13,6 +13,9 @@ final class TableTest {
   private static final Settings SETTINGS =
       new Settings(4, 50, 200, 150, 1, null, Topology.STANDALONE);
 
+  private static final ColdStartFigures SLOW =
+      new ColdStartFigures(600, 75, 91, null, ColdStartFigures.THROUGHPUT_TARGET);
+
   private static Row row(String name, boolean met) {
     return new Row(
         name,
@@ -25,7 +28,8 @@ final class TableTest {
         400L,
         "about as many loads as callers: 160 or more",
         "198 loads for 200 callers",
-        met);
+        met,
+        null);
   }
 
   private static String draw(Row... rows) {
@@ -75,7 +79,8 @@ final class TableTest {
                         experiment.expected(
                             new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE)),
                         "after 60 s: still no " + "x".repeat(200),
-                        true))
+                        true,
+                        experiment instanceof ColdStart ? SLOW : null))
             .toArray(Row[]::new);
     assertThat((draw(rows) + draw(true, rows)).lines())
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(101));
@@ -117,10 +122,33 @@ final class TableTest {
   }
 
   @Test
+  void table_coldStartMissesItsTarget_saysSoInTheRowAndBelow() {
+    Row row =
+        new Row("cold-start", 8, 400, 4000, 16, 0, new Waits(1, 2, 3), null, "", "", true, SLOW);
+    assertThat(draw(row))
+        .containsPattern("\ncold-start +8 +4000 +16 +600 \\(75 %\\) +91 % +3 +- slow\n")
+        .contains("A load takes 20 ms", "MISSED by cold-start with 8 processes: 80 % of the 800")
+        .doesNotContain("Locks and leases")
+        .endsWith("as expected, apart from timing.\n");
+  }
+
+  @Test
   void table_commandsUnknown_showsAQuestionMark() {
     Row row = row("unprotected", true);
     Row unknown =
-        new Row(row.name(), 4, 200, 1, 1, 0, row.waitMillis(), null, "expected", "observed", true);
+        new Row(
+            row.name(),
+            4,
+            200,
+            1,
+            1,
+            0,
+            row.waitMillis(),
+            null,
+            "expected",
+            "observed",
+            true,
+            null);
     assertThat(draw(unknown)).containsPattern("1041 +\\?  yes");
   }
 

@@ -56,7 +56,11 @@ final class WarmUpTest {
     assertThat(WarmUp.of(Catalogue.all(), LARGEST))
         .extracting(WarmUp::strategy)
         .containsExactlyInAnyOrder(
-            Strategy.UNPROTECTED, Strategy.RECIPE, Strategy.TOKEN_RELEASE, Strategy.PADDOCK_FRESH);
+            Strategy.UNPROTECTED,
+            Strategy.RECIPE,
+            Strategy.TOKEN_RELEASE,
+            Strategy.PADDOCK_FRESH,
+            Strategy.PADDOCK_FLEET_LIMIT);
   }
 
   @Test

@@ -129,8 +129,11 @@ final class LabPageIT {
     Map<?, ?> row = row(run);
     assertThat(text("#side-a .observed")).isEqualTo(row.get("observed"));
     assertThat(text("#side-a .expected")).isEqualTo("Expected: " + row.get("expected"));
+    boolean slow =
+        row.get("coldStart") instanceof Map<?, ?> cold && cold.get("missedTarget") != null;
+    String met = slow ? "✓ As expected, apart from timing" : "✓ As expected";
     assertThat(text("#side-a .met b"))
-        .isEqualTo(Boolean.TRUE.equals(row.get("met")) ? "✓ As expected" : "✗ Not as expected");
+        .isEqualTo(Boolean.TRUE.equals(row.get("met")) ? met : "✗ Not as expected");
     List<Map<String, Object>> marks = marks(run);
     Map<?, ?> counts =
         Objects.requireNonNull((Map<?, ?>) browser.evaluate("paddockLab.counts('a')"));
