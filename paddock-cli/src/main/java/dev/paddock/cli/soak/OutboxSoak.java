@@ -96,6 +96,10 @@ final class OutboxSoak {
     JdbcConnectionPool pool = OutboxWriter.pool(database.url());
     try {
       Outbox.createTable(pool);
+      // A JVM's first connection can take seconds, which must not count as recovery time.
+      try (Paddock paddock = connect(redis.primary())) {
+        OutboxItems.stale(new OutboxItems(paddock).guarded, versions());
+      }
       startWriter();
       List<OutboxReport.Round> rounds = new ArrayList<>();
       for (RedisFault fault : RedisFault.values()) {
@@ -149,8 +153,7 @@ final class OutboxSoak {
     Map<Integer, Integer> versions = versions();
     firstKey += OutboxItems.PER_ROUND;
     instruct(writers.get(0), false);
-    try (Paddock paddock =
-        Paddock.newBuilder().store(primary.uri()).commandTimeout(Duration.ofSeconds(10)).build()) {
+    try (Paddock paddock = connect(primary)) {
       OutboxItems items = new OutboxItems(paddock);
       Long cleanAfter = null;
       while (cleanAfter == null && millisSince(recovered) < OutboxReport.LIMIT_MILLIS) {
@@ -169,6 +172,10 @@ final class OutboxSoak {
           OutboxItems.stale(items.control, versions),
           cleanAfter);
     }
+  }
+
+  private static Paddock connect(RedisServerProcess primary) {
+    return Paddock.newBuilder().store(primary.uri()).commandTimeout(Duration.ofSeconds(10)).build();
   }
 
   private void awaitUpdates(long wanted) throws SQLException {
