@@ -32,9 +32,9 @@ require_commit() {
       "In a shallow clone, run: git fetch --unshallow"
 }
 
-# Runs Maven, and shows its output only if it fails.
+# Runs Maven, and shows its output only if it fails. The caller may have chosen a garbage collector.
 maven() {
-  MAVEN_OPTS="${short_jvm[*]} ${MAVEN_OPTS:-}" mvn -B -ntp "$@" >"$work/maven.log" 2>&1 || {
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -B -ntp "$@" >"$work/maven.log" 2>&1 || {
     cat -- "$work/maven.log" >&2
     fail "mvn $* failed"
   }
