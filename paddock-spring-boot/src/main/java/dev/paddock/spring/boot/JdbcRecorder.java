@@ -32,12 +32,16 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public void record(Row row) {
-    OutboxRows rows = OutboxRows.current();
+    DataSource source = bound(dataSource);
+    OutboxRows rows =
+        OutboxRows.owning(
+            source == null ? null : TransactionSynchronizationManager.getResource(source));
     if (rows == null) {
       return;
     }
     try {
-      Connection connection = bound(dataSource);
+      // Spring releases a bound connection when the transaction ends.
+      Connection connection = source == null ? null : DataSourceUtils.getConnection(source);
       if (connection != null && !connection.getAutoCommit()) {
         rows.insert(outbox, connection, row);
       } else if (!warned.getAndSet(true)) {
@@ -52,10 +56,9 @@ final class JdbcRecorder implements OutboxRecorder {
     }
   }
 
-  private static @Nullable Connection bound(@Nullable DataSource source) {
+  private static @Nullable DataSource bound(@Nullable DataSource source) {
     if (source != null && TransactionSynchronizationManager.hasResource(source)) {
-      // Spring releases a bound connection when the transaction ends.
-      return DataSourceUtils.getConnection(source);
+      return source;
     }
     return source instanceof DelegatingDataSource proxy ? bound(proxy.getTargetDataSource()) : null;
   }

@@ -73,6 +73,9 @@ final class OutboxIT {
         }
       };
 
+  private final DataSourceTransactionManager otherManager =
+      new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+
   @EnableTransactionManagement(order = 0)
   static class TransactionOutside {}
 
@@ -100,6 +103,11 @@ final class OutboxIT {
               context.registerBean(DataSource.class, () -> database);
               context.registerBean(PaddockMetrics.class, () -> PaddockMetrics.of(meters));
               context.registerBean(DataSourceTransactionManager.class, () -> manager);
+              context.registerBean(
+                  "otherManager",
+                  DataSourceTransactionManager.class,
+                  () -> otherManager,
+                  definition -> definition.setAutowireCandidate(false));
               context.registerBean(
                   "byArgument",
                   CacheResolver.class,
@@ -132,6 +140,10 @@ final class OutboxIT {
 
   private void inTransaction(Runnable body) {
     new TransactionTemplate(manager).executeWithoutResult(status -> body.run());
+  }
+
+  private void inOtherDatabase(Runnable body) {
+    new TransactionTemplate(otherManager).executeWithoutResult(status -> body.run());
   }
 
   private void rolledBack(Runnable body) {
@@ -198,6 +210,8 @@ final class OutboxIT {
     all.put("manual:clear", id -> inTransaction(app.cache(id)::clear));
     all.put("async", id -> inTransaction(() -> assertThat(ledger.evictLater(id)).isNotDone()));
     all.put("requiresNew", id -> rolledBack(() -> ledger.evictSeparately(id)));
+    all.put(
+        "twoDatabases", id -> inTransaction(() -> inOtherDatabase(() -> app.cache(id).evict(id))));
     return all;
   }
 
@@ -218,7 +232,9 @@ final class OutboxIT {
         .forEach(
             (id, write) -> {
               beforeCommit = () -> cacheOld(app, id);
-              assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(1);
+              // An eviction deferred by the inner transaction runs inside the outer one.
+              int rows = mode.equals("aware") && id.equals("twoDatabases") ? 2 : 1;
+              assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(rows);
               assertThat(value(app, id)).as(id).isNotEqualTo("old");
               assertThat(rowsOf(() -> rolledBack(() -> write.accept(id))))
                   .as(id + " rolled back")
@@ -255,6 +271,23 @@ final class OutboxIT {
         .as("despite a lenient error handler")
         .hasMessageContaining("outbox");
     assertThat(jdbc.queryForList("SELECT * FROM entry")).isEmpty();
+  }
+
+  @Test
+  void transactionOnAnotherDatabase_addsNoRowToAnEnclosingOneThatCannotWrite() throws SQLException {
+    Instance app = start("native", true, "paddock.outbox.poll-interval=1m");
+    Runnable evict = () -> inOtherDatabase(() -> app.cache("k").evict("k"));
+    TransactionTemplate readOnly = new TransactionTemplate(manager);
+    readOnly.setReadOnly(true);
+    for (Runnable rowless :
+        List.<Runnable>of(
+            evict,
+            () -> readOnly.executeWithoutResult(status -> evict.run()),
+            () -> afterCommit(evict))) {
+      cacheOld(app, "k");
+      assertThat(rowsOf(rowless)).isZero();
+      assertThat(value(app, "k")).isNull();
+    }
   }
 
   @Tag("ci")
