@@ -157,6 +157,11 @@ final class AdoptedEvictions {
     return writer.get(name, key);
   }
 
+  /** Reads a key without blocking, only to learn whether that fails. */
+  CompletableFuture<@Nullable Object> probe(String name, byte[] key) {
+    return writer.retrieve(name, key).<@Nullable Object>thenApply(value -> true);
+  }
+
   /** Returns the pattern that clears the cache around a range, or null if no prefix is known. */
   @Nullable KeyRange wholeCache(String name, KeyRange range) {
     String text = new String(range.bytes(), UTF_8);

@@ -4,6 +4,9 @@
  */
 package dev.paddock.spring.boot;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheProblem;
 import dev.paddock.spi.ReplayQueue;
@@ -15,10 +18,12 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -38,14 +43,33 @@ final class AdoptedReplay {
 
   private static final class Write {
     final KeyRange range;
+
+    /** Whether it stands for evictions that will never be replayed. */
+    final boolean dropped;
+
+    /** If not null, the only keys in the range that are affected. */
+    final @Nullable KeyFilter only;
+
     final long startNanos = System.nanoTime();
     final CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
 
     /** The keys that readers have deleted since, or are deleting. */
     final Map<KeyRange, CompletableFuture<Boolean>> repairs = new ConcurrentHashMap<>();
 
-    Write(KeyRange range) {
+    Write(KeyRange range, boolean dropped, @Nullable KeyFilter only) {
       this.range = range;
+      this.dropped = dropped;
+      this.only = only;
+    }
+
+    static Write failed(KeyRange range, boolean dropped, @Nullable KeyFilter only) {
+      Write write = new Write(range, dropped, only);
+      write.confirmed.complete(false);
+      return write;
+    }
+
+    boolean mayAffect(KeyRange key) {
+      return range.mayMatch(key) && (only == null || only.mayContain(key));
     }
   }
 
@@ -55,8 +79,8 @@ final class AdoptedReplay {
   private final ReplayQueue<KeyRange> queue;
   private final Map<KeyRange, Write> keys = new ConcurrentHashMap<>();
   private final Map<KeyRange, Write> patterns = new ConcurrentHashMap<>();
+  private final AtomicReference<@Nullable KeyFilter> droppedKeys = new AtomicReference<>();
   private final AtomicBoolean overflowLogged = new AtomicBoolean();
-  private volatile boolean dropped;
 
   AdoptedReplay(AdoptedCache cache, Executor executor) {
     this.cache = cache;
@@ -88,7 +112,7 @@ final class AdoptedReplay {
 
   /** Follows a background write, which the Redis client may buffer during an outage. */
   void track(KeyRange range, AdoptedEvictions evictions, Supplier<CompletableFuture<?>> send) {
-    Write write = new Write(range);
+    Write write = new Write(range, false, null);
     if (writes(range).size() < (range.isPattern() ? MAX_PATTERNS / 2 : MAX_TRACKED_KEYS)) {
       writes(range).put(range, write);
     }
@@ -121,11 +145,13 @@ final class AdoptedReplay {
       return true;
     }
     KeyRange whole = evictions.wholeCache(cache.name(), range);
-    boolean cleared = whole != null && enqueue(whole, evictions);
+    // Any prefix but Spring's "name::" may also cover data that is not the cache's.
+    boolean cleared =
+        whole != null
+            && new String(whole.bytes(), UTF_8).endsWith(cache.name() + "::*")
+            && enqueue(whole, evictions);
     if (!cleared) {
-      // Never replayed: without a prefix, a pattern would also delete keys of other owners.
-      distrust(KeyRange.ALL);
-      dropped = true;
+      drop(range, whole == null || patterns.size() >= MAX_PATTERNS ? KeyRange.ALL : whole);
     }
     if (!overflowLogged.getAndSet(true)) {
       log.warn(
@@ -134,7 +160,7 @@ final class AdoptedReplay {
               + "\" has more failed writes than max-queued-invalidations. "
               + (cleared
                   ? "It will be cleared when Redis is back."
-                  : "This process will reload every key, but others may serve old values until you clear the cache."));
+                  : "This process will reload their keys, but others may serve old values until you clear the cache."));
     }
     cache.emit(
         range.bytes(), (name, key) -> new CacheEvent.InvalidationOverflow(name, key, cleared));
@@ -146,7 +172,7 @@ final class AdoptedReplay {
     if (full && !queue.contains(range)) {
       return false;
     }
-    distrust(range);
+    writes(range).put(range, Write.failed(range, false, null));
     return queue.add(
         range,
         () ->
@@ -161,10 +187,16 @@ final class AdoptedReplay {
                 executor));
   }
 
-  private void distrust(KeyRange range) {
-    Write failed = new Write(range);
-    failed.confirmed.complete(false);
-    writes(range).put(range, failed);
+  /** Distrusts a range until the application clears the scope around it. */
+  private void drop(KeyRange range, KeyRange scope) {
+    KeyFilter filter = droppedKeys.updateAndGet(known -> known == null ? new KeyFilter() : known);
+    requireNonNull(filter).add(range);
+    patterns.compute(
+        scope,
+        (unused, earlier) -> {
+          boolean keysOnly = !range.isPattern() && (earlier == null || earlier.only != null);
+          return Write.failed(scope, true, keysOnly ? filter : null);
+        });
   }
 
   private void delete(KeyRange range, AdoptedEvictions evictions) {
@@ -181,7 +213,7 @@ final class AdoptedReplay {
   private List<Write> unconfirmed(KeyRange key) {
     return Stream.concat(
             Stream.ofNullable(keys.get(key)),
-            patterns.values().stream().filter(write -> write.range.mayMatch(key)))
+            patterns.values().stream().filter(write -> write.mayAffect(key)))
         .toList();
   }
 
@@ -239,7 +271,7 @@ final class AdoptedReplay {
 
   Stream<CacheProblem> problems() {
     String name = cache.engine().name();
-    if (dropped && patterns.containsKey(KeyRange.ALL)) {
+    if (patterns.values().stream().anyMatch(write -> write.dropped)) {
       return Stream.of(
           new CacheProblem(
               name,

@@ -182,11 +182,20 @@ final class AdoptedWriter implements MethodInterceptor {
     }
     // A custom writer may depend on the caller's thread.
     Executor executor = direct || Workers.onEventLoop() ? store.cleaners() : Runnable::run;
-    return CompletableFuture.supplyAsync(() -> cache.replay().repair(key, evictions), executor)
-        .thenCompose(
-            trusted ->
-                proceedAsync(call)
-                    .thenApply(value -> onReply(read, cache, key, (byte[]) value, trusted)));
+    // A full pool runs the task on this thread, which must not block if it is an event loop.
+    CompletableFuture<Boolean> repaired =
+        CompletableFuture.supplyAsync(
+            () -> !Workers.onEventLoop() && cache.replay().repair(key, evictions), executor);
+    if (!repaired.isDone()) {
+      // In an outage, the read fails after one timeout instead of after all that are ahead of it.
+      var unused =
+          Workers.start(() -> evictions.probe(cache.name(), key))
+              .exceptionally(repaired::completeExceptionally);
+    }
+    return repaired.thenCompose(
+        trusted ->
+            proceedAsync(call)
+                .thenApply(value -> onReply(read, cache, key, (byte[]) value, trusted)));
   }
 
   private static CompletableFuture<?> proceedAsync(MethodInvocation call) {

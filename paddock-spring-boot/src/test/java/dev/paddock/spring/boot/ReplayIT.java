@@ -16,14 +16,22 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.cache.Cache;
 import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Writes that Redis rejects or never receives, and lost markers. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -183,6 +191,113 @@ final class ReplayIT {
     for (String id : ids) {
       assertThat(library.find(id, () -> "new")).isEqualTo("new");
       assertThat(library.find(id, () -> "not cached")).isEqualTo("new");
+    }
+  }
+
+  @Test
+  void overflow_keepsOtherDataUnderACustomPrefix() {
+    Instance app =
+        new Instance(
+            redis.port(),
+            Instance.manager(
+                    factory ->
+                        RedisCacheManager.builder(factory)
+                            .cacheDefaults(
+                                RedisCacheConfiguration.defaultCacheConfig()
+                                    .computePrefixWith(name -> name + ":"))
+                            .build())
+                .andThen(context -> context.register(LenientErrors.class)),
+            JEDIS,
+            "paddock.defaults.max-queued-invalidations=1");
+    started.add(app);
+    Supplier<String> health = () -> PaddockHealth.of(app.context.getBeanFactory()).toString();
+    redis.console().command("SET", "books:sold", "not a cache entry");
+    List<String> ids = List.of("1", "2", "3");
+    ids.forEach(id -> app.library.find(id, () -> "old"));
+    app.library.find("unchanged", () -> "cached");
+    rejectWrites(true);
+    ids.forEach(id -> app.library.save(id, "new"));
+    rejectWrites(false);
+    eventually(
+        () ->
+            redis.console().command("EXISTS", "books:1").equals(0L)
+                && !health.get().contains("INVALIDATIONS_QUEUED"));
+
+    assertThat(redis.console().command("EXISTS", "books:sold")).isEqualTo(1L);
+    ids.forEach(id -> assertThat(app.library.find(id, () -> "new")).isEqualTo("new"));
+    assertThat(app.library.find("unchanged", () -> "reloaded")).isEqualTo("cached");
+    assertThat(health.get()).contains("INVALIDATIONS_OVERFLOWED");
+    app.library.evictAll();
+    assertThat(health.get()).doesNotContain("INVALIDATIONS_OVERFLOWED");
+  }
+
+  @Test
+  void overflowAfterAFailedClear_stillDistrustsEveryKey() {
+    Library library =
+        start(
+                true,
+                Instance.ADOPTED,
+                JEDIS,
+                "paddock.defaults.max-queued-invalidations=1",
+                "spring.cache.redis.use-key-prefix=false")
+            .library;
+    library.find("1", () -> "old");
+    rejectWrites(true);
+    library.evictAll();
+    library.evict("2");
+    assertThat(count("overflow")).isEqualTo(1);
+    assertThat(library.find("1", () -> "new")).isEqualTo("new");
+  }
+
+  @Tag("ci")
+  @Test
+  void asyncReadsInAnOutageAfterAFailedClear_timeOutTogether() {
+    hangAfterAFailedClear(
+        "2s",
+        books -> {
+          // A few at a time, these would take minutes.
+          var reads = IntStream.range(0, 500).mapToObj(books::retrieve).toList();
+          eventually(() -> reads.stream().allMatch(CompletableFuture::isCompletedExceptionally));
+        });
+  }
+
+  @Tag("ci")
+  @Test
+  void asyncReadsInAnOutageAfterAFailedClear_neverBlockAnEventLoop() {
+    hangAfterAFailedClear(
+        "1m",
+        books -> {
+          int moreThanCanQueue = 10_100;
+          var sent =
+              Mono.fromCallable(
+                      () -> IntStream.range(0, moreThanCanQueue).mapToObj(books::retrieve).toList())
+                  .subscribeOn(Schedulers.parallel())
+                  .toFuture();
+          eventually(sent::isDone);
+          assertThat(sent.join()).noneMatch(CompletableFuture::isDone);
+        });
+  }
+
+  private void hangAfterAFailedClear(String timeout, Consumer<Cache> test) {
+    try (FaultProxy proxy = FaultProxy.to(redis.port());
+        Instance app =
+            start(
+                true,
+                Instance.ADOPTED,
+                "spring.data.redis.port=" + proxy.port(),
+                "spring.data.redis.timeout=" + timeout)) {
+      Cache books = app.cache("books");
+      app.library.find("1", () -> "old");
+      assertThat(books.retrieve("1").join()).isNotNull();
+      rejectWrites(true);
+      app.library.evictAll();
+      eventually(() -> pending() == 1);
+      proxy.blackHoleUp(true);
+      try {
+        test.accept(books);
+      } finally {
+        proxy.healByReset();
+      }
     }
   }
 
