@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Inserts outbox rows on the connection that Spring has bound to the caller's transaction. */
@@ -53,6 +54,17 @@ final class JdbcRecorder implements OutboxRecorder {
     } catch (SQLException e) {
       throw rows.fail(
           new UncategorizedSQLException("Recording a cache eviction in the outbox", null, e));
+    }
+  }
+
+  /** Rows follow the caller's route, but the relay has no caller. */
+  static void warnIfRouting(@Nullable DataSource source) {
+    if (source instanceof DelegatingDataSource proxy) {
+      warnIfRouting(proxy.getTargetDataSource());
+    } else if (source instanceof AbstractRoutingDataSource) {
+      log.warn(
+          "The outbox uses a routing DataSource, and its relay reaches only the default target."
+              + " Rows written to other targets are neither redelivered nor deleted.");
     }
   }
 

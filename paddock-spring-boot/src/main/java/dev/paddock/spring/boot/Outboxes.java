@@ -79,6 +79,7 @@ final class Outboxes implements SmartInitializingSingleton, DisposableBean {
         "org.springframework.jdbc.datasource.DataSourceUtils", Outboxes.class.getClassLoader())) {
       throw invalid("the outbox needs spring-jdbc on the class path");
     }
+    JdbcRecorder.warnIfRouting(found);
     return found;
   }
 
