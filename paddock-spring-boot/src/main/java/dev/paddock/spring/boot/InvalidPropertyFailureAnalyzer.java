@@ -14,7 +14,7 @@ final class InvalidPropertyFailureAnalyzer
   protected FailureAnalysis analyze(Throwable rootFailure, InvalidPropertyException cause) {
     return new FailureAnalysis(
         cause.getMessage(),
-        "Change "
+        "Fix the problem above, or change "
             + cause.property()
             + ". Ranges and defaults are in docs/reference/configuration.md of Paddock.",
         cause);
