@@ -43,7 +43,11 @@ final class OutboxWrites {
 
   static List<Line> measure(Bench bench) throws IOException {
     try (EmbeddedPostgres postgres =
-            EmbeddedPostgres.builder().setPGStartupWait(Bench.LIMIT).start();
+            EmbeddedPostgres.builder()
+                .setServerConfig("fsync", "on")
+                .setServerConfig("synchronous_commit", "on")
+                .setPGStartupWait(Bench.LIMIT)
+                .start();
         HikariDataSource pool = new HikariDataSource();
         Paddock paddock = PaddockReader.connect(LettuceRedis.connect(bench.server().uri()))) {
       pool.setDataSource(postgres.getPostgresDatabase());
@@ -69,18 +73,35 @@ final class OutboxWrites {
 
   private List<Line> compare(Scale scale) throws SQLException {
     long millis = scale.operationMillis() * 2;
-    Pairs withInsert = new Pairs();
+    Pairs durable = new Pairs();
     Pairs withoutInsert = new Pairs();
-    for (int i = -WARM_ROUNDS; i < scale.samples() * scale.fillPairs(); i++) {
+    Pairs unflushed = new Pairs();
+    for (int i = -WARM_ROUNDS; i < scale.samples() * scale.stormPairs(); i++) {
+      setSynchronousCommit("on");
       double outbox = throughOutbox(millis);
       double insert = directly(millis, true);
       double plain = directly(millis, false);
+      // Without the wait for the disk, the outbox's own work weighs the most.
+      setSynchronousCommit("off");
+      double unflushedOutbox = throughOutbox(millis);
+      double unflushedInsert = directly(millis, true);
       if (i >= 0) {
-        withInsert.add(outbox, insert);
+        durable.add(outbox, insert);
         withoutInsert.add(outbox, plain);
+        unflushed.add(unflushedOutbox, unflushedInsert);
       }
     }
-    return List.of(Rows.OUTBOX.of(withInsert), Rows.OUTBOX_VS_NO_INSERT.of(withoutInsert));
+    return List.of(
+        Rows.OUTBOX.of(durable),
+        Rows.OUTBOX_UNFLUSHED.of(unflushed),
+        Rows.OUTBOX_VS_NO_INSERT.of(withoutInsert));
+  }
+
+  private void setSynchronousCommit(String value) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("SET synchronous_commit = " + value);
+    }
+    connection.commit();
   }
 
   /** The relay runs only during this sample, so that its work does not slow the baselines. */

@@ -101,6 +101,8 @@ final class Rows {
   static final Row SPRING_COMMANDS = fixed(Figure.SPRING, "commands per hit", "", atMost(1));
 
   static final Row OUTBOX = fixed(Figure.OUTBOX, "write", "us", ratioAtMost(1.2));
+  static final Row OUTBOX_UNFLUSHED =
+      fixed(Figure.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
   static final Row OUTBOX_VS_NO_INSERT = fixed(Figure.OUTBOX, "write, vs no INSERT", "us", null);
 
   static final Row REDIS_MEMORY = fixed(Figure.MEMORY, "Redis per 100-byte entry", "B", null);

@@ -158,11 +158,11 @@ final class BenchmarkIT {
   }
 
   @Test
-  void outbox_isComparedWithBothBaselines() {
+  void outbox_isComparedWithEachBaseline() {
     JsonNode report = measure(EnumSet.of(Figure.OUTBOX));
 
     assertThat(report.get("lines").values())
-        .hasSize(2)
+        .hasSize(3)
         .allSatisfy(line -> assertThat(line.get("ratio").asDouble()).isPositive().isFinite());
   }
 
