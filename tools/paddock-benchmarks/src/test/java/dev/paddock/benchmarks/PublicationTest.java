@@ -86,6 +86,14 @@ final class PublicationTest {
   }
 
   @Test
+  void committedPages_matchTheCommittedRun() throws IOException {
+    Path committed = Path.of("../../docs");
+
+    assertThat(Publication.render(committed.resolve(Publication.JSON), committed))
+        .allSatisfy((file, text) -> assertThat(file).content(UTF_8).isEqualTo(text));
+  }
+
+  @Test
   void incompleteRun_isRefusedWithEveryReason() throws IOException {
     lines.removeIf(line -> Rows.FILLS.matches(line) || Rows.HIT_1.matches(line));
     lines.add(new Row(Figure.HIT, "1 thread", "", "/s", null).of(1));
