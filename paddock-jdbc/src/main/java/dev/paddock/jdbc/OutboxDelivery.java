@@ -114,16 +114,13 @@ final class OutboxDelivery {
           .thenCompose(
               generation -> handle(invalidation.cache(), custom).thenApply(done -> generation));
     }
-    return invalidator
-        .recentGeneration(invalidation)
-        .whenComplete(
-            (generation, error) -> {
-              if (error != null) {
-                // Even if it fails too, it discards this process's local copies.
-                invalidator.send(invalidation);
-              }
-            })
-        .thenCompose(generation -> invalidator.send(invalidation).thenApply(done -> generation));
+    // Without a generation the row stays undelivered. The send is still awaited: if it fails too,
+    // it queues a replay, which protects the caller's next read.
+    CompletionStage<Generation> generation = invalidator.recentGeneration(invalidation);
+    return generation
+        .handle((read, error) -> invalidation)
+        .thenCompose(invalidator::send)
+        .thenCompose(done -> generation);
   }
 
   private CompletableFuture<Boolean> handle(String cache, byte[] payload) {

@@ -69,6 +69,11 @@ final class SimulationTest {
     run(List.of(Worlds.values()), first, Long.MAX_VALUE / 2, SECONDS);
   }
 
+  @Test
+  void outbox_clearWhoseGenerationTimesOut_stillProtectsItsOwnProcess() {
+    run(List.of(Worlds.OUTBOX), 995_577_111_550L, 1, 100_000);
+  }
+
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void world_ofTheSameSeed_takesTheSameCourse(Worlds kind) {
