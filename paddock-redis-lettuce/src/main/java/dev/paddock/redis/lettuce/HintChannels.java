@@ -24,7 +24,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +61,8 @@ final class HintChannels {
    * the server refuses when they are of several slots. So each of them is subscribed anew here.
    *
    * The lock guards the topics' fields. Neither Lettuce nor a callback nor the completion of a stage
-   * runs under it: Lettuce holds locks of its own when it calls us.
+   * runs under it: Lettuce holds locks of its own when it calls us. It is a monitor because event
+   * loops contend for it, and BlockHound rejects the parking of a contended ReentrantLock.
    */
   private enum State {
     NONE,
@@ -92,7 +92,7 @@ final class HintChannels {
   private final long readyNanos;
   private final Supplier<CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>>> connect;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final Map<ByteBuffer, Topic> topics = new ConcurrentHashMap<>(); // written under the lock
   private final AtomicBoolean refusalLogged = new AtomicBoolean();
   private final AtomicBoolean throwLogged = new AtomicBoolean();
@@ -154,11 +154,8 @@ final class HintChannels {
     @Override
     public void close() {
       boolean removed;
-      lock.lock();
-      try {
+      synchronized (lock) {
         removed = topic.listeners.remove(this);
-      } finally {
-        lock.unlock();
       }
       if (removed) {
         settle(topic);
@@ -194,8 +191,7 @@ final class HintChannels {
     Subscription subscription;
     boolean open = false;
     boolean hopeless;
-    lock.lock();
-    try {
+    synchronized (lock) {
       byte[] own = channel.clone();
       Topic topic = topics.computeIfAbsent(ByteBuffer.wrap(own), key -> new Topic(own));
       subscription = new Subscription(topic, listener);
@@ -208,8 +204,6 @@ final class HintChannels {
           open = true;
         }
       }
-    } finally {
-      lock.unlock();
     }
     if (hopeless) {
       subscription.close();
@@ -244,15 +238,12 @@ final class HintChannels {
                   + ": "
                   + (failed == null ? "no reason given" : secrets.summary(failed)));
       List<Topic> lost;
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (state == State.OPENING) {
           state = State.NONE;
           failedAt = environment.nanoTime();
         }
         lost = new ArrayList<>(topics.values());
-      } finally {
-        lock.unlock();
       }
       lost.forEach(topic -> giveUp(topic, false));
       return;
@@ -260,15 +251,12 @@ final class HintChannels {
     opened.addListener(new Messages());
     opened.addListener(new Connects());
     boolean late;
-    lock.lock();
-    try {
+    synchronized (lock) {
       late = state != State.OPENING;
       if (!late) {
         connection = opened;
         state = State.UP;
       }
-    } finally {
-      lock.unlock();
     }
     if (late) {
       CompletableFuture<?> unused = opened.closeAsync();
@@ -279,11 +267,8 @@ final class HintChannels {
 
   private void settleAll() {
     List<Topic> all;
-    lock.lock();
-    try {
+    synchronized (lock) {
       all = new ArrayList<>(topics.values());
-    } finally {
-      lock.unlock();
     }
     all.forEach(this::settle);
   }
@@ -293,8 +278,7 @@ final class HintChannels {
     StatefulRedisPubSubConnection<byte[], byte[]> over;
     boolean wanted;
     List<Subscription> confirmed = List.of();
-    lock.lock();
-    try {
+    synchronized (lock) {
       wanted = !topic.listeners.isEmpty();
       over = connection;
       if (topic.busy) {
@@ -313,8 +297,6 @@ final class HintChannels {
         topic.asked = wanted;
         topic.sentOver = connects;
       }
-    } finally {
-      lock.unlock();
     }
     for (Subscription subscription : confirmed) {
       subscription.ready.complete(true);
@@ -356,8 +338,7 @@ final class HintChannels {
     StatefulRedisPubSubConnection<byte[], byte[]> over;
     boolean again = false;
     boolean gone = false;
-    lock.lock();
-    try {
+    synchronized (lock) {
       over = connection;
       topic = topics.get(ByteBuffer.wrap(channel));
       if (topic != null) {
@@ -369,8 +350,6 @@ final class HintChannels {
           topic.busy = false;
         }
       }
-    } finally {
-      lock.unlock();
     }
     if (topic == null) {
       if (subscribed && over != null) {
@@ -393,14 +372,11 @@ final class HintChannels {
             ? failed.getCause()
             : failed;
     boolean reconnected;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (topic.asked == subscribe) {
         topic.busy = false;
       }
       reconnected = connects != topic.sentOver;
-    } finally {
-      lock.unlock();
     }
     boolean broken = !(cause instanceof RedisCommandExecutionException);
     if (subscribe && (!broken || kind == Kind.SHARDED)) {
@@ -447,16 +423,13 @@ final class HintChannels {
   /** Tells the listeners of a topic that no hints will come. */
   private void giveUp(Topic topic, boolean refused) {
     List<Subscription> failed;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (topic.busy || topic.subscribed) {
         return;
       }
       failed = List.copyOf(topic.listeners);
       topic.listeners.clear();
       topics.remove(ByteBuffer.wrap(topic.channel), topic);
-    } finally {
-      lock.unlock();
     }
     for (Subscription subscription : failed) {
       subscription.lost(refused);
@@ -468,24 +441,18 @@ final class HintChannels {
     if (kind == Kind.PLAIN) {
       return;
     }
-    lock.lock();
-    try {
+    synchronized (lock) {
       for (Topic topic : topics.values()) {
         topic.missed |= topic.subscribed;
         topic.subscribed = false;
         topic.busy = false;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   boolean isUp() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return state == State.UP;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -498,8 +465,7 @@ final class HintChannels {
   CompletionStage<Void> close() {
     StatefulRedisPubSubConnection<byte[], byte[]> open;
     List<Subscription> ended = new ArrayList<>();
-    lock.lock();
-    try {
+    synchronized (lock) {
       state = State.CLOSED;
       open = connection;
       connection = null;
@@ -508,8 +474,6 @@ final class HintChannels {
         topic.listeners.clear();
       }
       topics.clear();
-    } finally {
-      lock.unlock();
     }
     for (Subscription subscription : ended) {
       subscription.ready.complete(false);
@@ -518,25 +482,19 @@ final class HintChannels {
   }
 
   private void disconnected() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state == State.UP) {
         state = State.DOWN;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   private void connected() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       connects++;
       if (state == State.DOWN) {
         state = State.UP;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
