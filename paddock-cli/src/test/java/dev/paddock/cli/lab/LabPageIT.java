@@ -221,6 +221,11 @@ final class LabPageIT {
     if (List.of("failover", "redlock").contains(experiment)) {
       assertThat(browser.evaluate("document.getElementById('topology-a').offsetParent")).isNull();
       assertThat(text("#history tr:last-child")).contains(experiment + "–––––––");
+    } else if (List.of("cold-start-control", "cold-start").contains(experiment)) {
+      assertFigures(run);
+      // Thousands of keys are drawn as loads, without a sign for each miss and fill.
+      assertThat(told(marks(run), "LoadBegan")).isEqualTo(4000);
+      assertThat(browser.evaluate("paddockLab.firstSign('a')")).isNull();
     } else {
       assertFigures(run);
       assertThat(told(marks(run), "Asked")).isPositive();
