@@ -36,6 +36,12 @@ public interface Invalidator {
   /** Returns the current or an earlier generation of that server, usually without a round trip. */
   CompletionStage<Generation> recentGeneration(Invalidation invalidation);
 
+  /**
+   * Replays the queued invalidations of all caches now, and again after the writes in progress.
+   * Completes when those attempts have ended, whether or not they succeeded.
+   */
+  CompletionStage<?> flush();
+
   /** Returns the Paddock's environment, which the caller must not close. */
   Environment environment();
 }

@@ -129,6 +129,14 @@ final class EngineInvalidator implements Invalidator {
   }
 
   @Override
+  public CompletionStage<?> flush() {
+    return CompletableFuture.allOf(
+        caches.values().stream()
+            .map(cache -> cache.changes.drain())
+            .toArray(CompletableFuture[]::new));
+  }
+
+  @Override
   public Environment environment() {
     return engine.env();
   }

@@ -265,6 +265,10 @@ final class AdoptedReplay {
     return mine;
   }
 
+  CompletableFuture<?> flush() {
+    return queue.flush();
+  }
+
   int size() {
     return queue.size();
   }

@@ -115,6 +115,12 @@ public final class PaddockAutoConfiguration {
     return new Protection(beans, properties, adoption);
   }
 
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ShutdownReplay paddockShutdownReplay(ConfigurableListableBeanFactory beans) {
+    return new ShutdownReplay(beans);
+  }
+
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   @Lazy

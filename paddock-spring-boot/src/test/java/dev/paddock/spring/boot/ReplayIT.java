@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.dao.DataAccessException;
@@ -139,6 +140,29 @@ final class ReplayIT {
               !"old".equals(there.cache("books").get("1", String.class))
                   && there.cache("lists").get("1") == null);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    NATIVE + ", lettuce",
+    NATIVE + ", jedis",
+    Instance.ADOPTED + ", lettuce",
+    Instance.ADOPTED + ", jedis"
+  })
+  void shutdown_replaysWhatIsStillQueued(String mode, String client) {
+    Instance app = start(true, mode, "spring.data.redis.client-type=" + client);
+    Instance there = start(false, mode);
+    app.library.find("1", () -> "old");
+    eventually(() -> "old".equals(there.cache("books").get("1", String.class)));
+    rejectWrites(true);
+    app.library.evict("1");
+    eventually(() -> pending() == 1);
+    assertThat(there.cache("books").get("1", String.class)).isEqualTo("old");
+
+    rejectWrites(false);
+    app.close();
+
+    assertThat(there.cache("books").get("1", String.class)).isNull();
   }
 
   @Test
