@@ -98,6 +98,7 @@ final class ClusterStoreFactory implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
+    PubSubClasses.preload(environment, true);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
     Secrets secrets = seeds.isEmpty() ? Secrets.unknown() : RedisUris.secrets(seeds.get(0));
     int database = seeds.isEmpty() ? 0 : seeds.get(0).getDatabase();

@@ -104,6 +104,7 @@ final class LettuceStoreFactory implements StoreFactory {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
+    PubSubClasses.preload(environment, false);
     long deadline = environment.nanoTime() + options.connectTimeout().toNanos();
     Duration step = RedisUris.step(uri, options.connectTimeout());
     RedisURI target = RedisUris.copy(uri, step);

@@ -1,0 +1,63 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+import dev.paddock.spi.Environment;
+import io.lettuce.core.AbstractRedisClient;
+import io.lettuce.core.cluster.pubsub.api.sync.RedisClusterPubSubCommands;
+import io.lettuce.core.pubsub.RedisPubSubAsyncCommandsImpl;
+import io.lettuce.core.pubsub.RedisPubSubReactiveCommandsImpl;
+import io.lettuce.core.pubsub.api.sync.RedisPubSubCommands;
+import java.lang.invoke.MethodHandles;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Loads the classes of Lettuce's pub/sub connections in the background, without connecting.
+ *
+ * <p>A JVM's first such connection generates a proxy class with hundreds of methods. That can take
+ * longer than a load, and would delay every caller that waits in the first stampede.
+ */
+final class PubSubClasses {
+  private static final System.Logger log = System.getLogger(PubSubClasses.class.getPackageName());
+
+  private PubSubClasses() {}
+
+  static void preload(Environment environment, boolean cluster) {
+    try {
+      environment.executor().execute(() -> load(cluster));
+    } catch (RejectedExecutionException e) {
+      log.log(System.Logger.Level.DEBUG, "Closed before Lettuce's classes were preloaded", e);
+    }
+  }
+
+  private static void load(boolean cluster) {
+    try {
+      MethodHandles.lookup().ensureInitialized(RedisPubSubAsyncCommandsImpl.class);
+      MethodHandles.lookup().ensureInitialized(RedisPubSubReactiveCommandsImpl.class);
+      proxyClass(false);
+      if (cluster) {
+        proxyClass(true);
+      }
+    } catch (IllegalAccessException | RuntimeException | LinkageError e) {
+      log.log(System.Logger.Level.DEBUG, "Could not preload Lettuce's classes", e);
+    }
+  }
+
+  /** The JDK caches the class by loader and interfaces, so these must be Lettuce's own. */
+  static Class<?> proxyClass(boolean cluster) {
+    Class<?>[] interfaces =
+        cluster
+            ? new Class<?>[] {RedisClusterPubSubCommands.class, RedisPubSubCommands.class}
+            : new Class<?>[] {RedisPubSubCommands.class};
+    return Proxy.newProxyInstance(
+            AbstractRedisClient.class.getClassLoader(),
+            interfaces,
+            (proxy, method, arguments) -> {
+              throw new UnsupportedOperationException(method.getName());
+            })
+        .getClass();
+  }
+}
