@@ -232,7 +232,7 @@ final class Advice {
         "serveStaleFor, at least",
         staleWindow(),
         "s",
-        "lease + load p99 + 1 / rate: nobody waits even if the process that loads is killed");
+        "lease + load p99 + 1 / rate: no caller waits, even if the loading process is killed");
     if (isBeyondEarlyRefresh()) {
       all.add(
           new Figure(

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "Invalidates a key as the application would: an in-flight load is not stored,"
           + " and near caches are notified.",
       "",
-      "--tag and --all set an invalidation timestamp (barrier), like invalidateTag"
+      "--tag and --all set an invalidation timestamp, like invalidateTag"
           + " and clear. Only caches built with tagLag check it. --all --delete works"
           + " without tagLag: it scans for the values and invalidates each one.",
       ""

@@ -156,13 +156,14 @@ record ValueView(
       return "something else is stored in place of the lease record; the next load replaces it";
     }
     if (lease == null) {
-      return "nobody loads";
+      return "no load in progress";
     }
     if (lease.holdOffMillis() > nowMillis) {
-      return "hold-off: after an invalidation nobody may load for another "
+      return "hold-off after an invalidation: no load may start for another "
           + span(lease.holdOffMillis() - nowMillis);
     }
-    String waits = lease.awaited() ? "; somebody waits" : "; nobody waits in another process";
+    String waits =
+        lease.awaited() ? "; another process is waiting" : "; no other process is waiting";
     String degraded =
         lease.degradedOwner() == null
             ? ""
@@ -181,10 +182,10 @@ record ValueView(
           + degraded;
     }
     return lease.owner() == null
-        ? "nobody loads; the epoch of the last lease is kept for a late fill"
-        : "nobody loads: the lease of "
+        ? "no load in progress; the epoch of the last lease is kept for a late fill"
+        : "no load in progress: the lease of "
             + lease.owner()
-            + " ran out "
+            + " expired "
             + span(nowMillis - lease.deadlineMillis())
             + " ago (it died, or is slow: its fill still"
             + " counts)";

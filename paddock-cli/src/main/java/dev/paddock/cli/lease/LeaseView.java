@@ -125,7 +125,7 @@ record LeaseView(
                   ? ", forever: its key has no TTL"
                   : ", for " + Spans.text(remaining()) + " unless extended");
       case SPLIT ->
-          "held by nobody: the servers are split between "
+          "not held: the servers are split between "
               + owners().size()
               + " owners, none with a majority";
       case TWO_HOLDERS ->

@@ -66,7 +66,7 @@ final class CacheToolIT {
         Paddock paddock = Paddock.connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
       Ran none = show(server, "42");
-      assertThat(none.out()).contains("shop:posts:42: nothing is stored", "nobody loads");
+      assertThat(none.out()).contains("shop:posts:42: nothing is stored", "no load in progress");
       assertThat(none.exitCode()).isEqualTo(ExitCodes.NO);
 
       String loaded = posts.get("42", id -> "hello");
@@ -128,7 +128,7 @@ final class CacheToolIT {
         go.countDown();
       }
       assertThat(load.get(60, TimeUnit.SECONDS)).isEqualTo("done");
-      assertThat(show(server, "1").out()).contains("nobody loads");
+      assertThat(show(server, "1").out()).contains("no load in progress");
     }
   }
 

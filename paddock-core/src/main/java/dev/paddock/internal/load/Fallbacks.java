@@ -137,7 +137,7 @@ final class Fallbacks<K, V> {
                   + key
                   + " takes longer than hardLoadTimeout = "
                   + cache.config().hardLoadTimeout()
-                  + " and goes on in the background: try again later, raise it, keep values with"
+                  + " and continues in the background: retry later, raise it, keep values with"
                   + " failSafeFor, or give the cache a fallback",
               retryAfter);
       case MAX_LOAD_TIME ->

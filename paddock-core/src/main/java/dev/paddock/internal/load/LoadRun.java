@@ -139,7 +139,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   /** Ends the run before anything was loaded, since nobody is left in whose context it could be. */
   void giveUp() {
     givenUp = true;
-    failure = new CancellationException("nobody is left to load");
+    failure = new CancellationException("all callers left before the load started");
     onEnd.accept(this);
   }
 

@@ -311,7 +311,7 @@ final class HintChannels {
       } catch (RuntimeException e) {
         log.log(
             System.Logger.Level.DEBUG,
-            () -> "no connection for hints to " + name + ": " + secrets.summary(e));
+            () -> "cannot open a pub/sub connection to " + name + ": " + secrets.summary(e));
       }
       if (made != null && begin(made)) {
         try {
@@ -321,7 +321,7 @@ final class HintChannels {
         } catch (JedisException e) {
           log.log(
               System.Logger.Level.DEBUG,
-              () -> "the connection for hints to " + name + " ended: " + secrets.summary(e));
+              () -> "the pub/sub connection to " + name + " ended: " + secrets.summary(e));
         }
       }
       if (made != null) {
@@ -431,7 +431,7 @@ final class HintChannels {
       } catch (RuntimeException e) {
         if (!throwLogged) {
           throwLogged = true;
-          log.log(System.Logger.Level.WARNING, "a receiver of hints threw", e);
+          log.log(System.Logger.Level.WARNING, "a pub/sub listener threw an exception", e);
         }
       }
     }

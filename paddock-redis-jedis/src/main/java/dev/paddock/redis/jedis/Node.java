@@ -144,7 +144,7 @@ final class Node {
     long since = failingSince.get();
     boolean probe = since != UP && !isWorthWaitingFor() && connections.pool().getNumIdle() == 0;
     if (probe && (environment.nanoTime() - nextProbe < 0 || !probing.compareAndSet(false, true))) {
-      throw unsent("the connection is lost, and reconnecting goes on", null);
+      throw unsent("the connection is down; still reconnecting", null);
     }
     try {
       Connection connection = connections.borrow(timeout);

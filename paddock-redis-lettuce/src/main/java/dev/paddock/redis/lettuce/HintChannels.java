@@ -177,7 +177,7 @@ final class HintChannels {
             throwLogged.compareAndSet(false, true)
                 ? System.Logger.Level.WARNING
                 : System.Logger.Level.DEBUG;
-        log.log(level, "a hint's callback has thrown", e);
+        log.log(level, "a pub/sub listener threw an exception", e);
       }
     }
   }
@@ -233,7 +233,7 @@ final class HintChannels {
       log.log(
           System.Logger.Level.DEBUG,
           () ->
-              "no connection for hints from Redis at "
+              "cannot open a pub/sub connection to Redis at "
                   + address
                   + ": "
                   + (failed == null ? "no reason given" : secrets.summary(failed)));
@@ -385,7 +385,7 @@ final class HintChannels {
       log.log(
           System.Logger.Level.DEBUG,
           () ->
-              "a subscription's command broke off at Redis at "
+              "a subscription command lost its connection to Redis at "
                   + address
                   + ": "
                   + secrets.summary(cause));
@@ -413,8 +413,8 @@ final class HintChannels {
           () ->
               "Redis at "
                   + address
-                  + " refuses subscriptions; waiters poll instead. Grant the user the channels of"
-                  + " Paddock. It said: "
+                  + " refuses subscriptions; waiters poll instead. Grant the ACL user access to"
+                  + " Paddock's channels. Redis replied: "
                   + secrets.summary(cause));
     }
     return true;
