@@ -32,6 +32,9 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
+import dev.paddock.internal.cache.Engine;
+import dev.paddock.internal.lease.LeasedWork;
+import dev.paddock.spi.ShortLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,6 +148,21 @@ final class ArchitectureTest {
                     "wait for or wake a monitor",
                     target -> is(target, Object.class, "wait", "notify", "notifyAll"))),
         "UsesMonitors"),
+
+    // The exceptions hold their lock while they block or run user code, never on an event loop.
+    SHORT_LOCKS_ONLY(
+        noClasses()
+            .that(
+                not(
+                    belongToAnyOf(
+                        ShortLock.class, FencingGate.class, Engine.class, LeasedWork.class)))
+            .should(
+                access(
+                    "create a plain lock",
+                    target ->
+                        target.getName().equals("<init>")
+                            && owner(target).startsWith("java.util.concurrent.locks."))),
+        "UsesAPlainLock"),
 
     NO_LIBRARY(
         classes()

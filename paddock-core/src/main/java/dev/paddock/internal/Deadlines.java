@@ -5,11 +5,11 @@
 package dev.paddock.internal;
 
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Deadlines that all lie the same time ahead, so that they end in the order in which they began: a
@@ -93,7 +93,7 @@ public final class Deadlines {
   }
 
   private final class Queue {
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ShortLock lock = new ShortLock();
     private final ArrayDeque<Deadline> waiting = new ArrayDeque<>();
     private final List<Deadline> extended = new ArrayList<>();
     private long recheckNanos;

@@ -9,9 +9,9 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ public final class Opening<S> {
   private final Environment env;
   private final Supplier<S> open;
   private final Consumer<S> discard;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private volatile @Nullable S opened;
   private volatile @Nullable StoreException failure;
   private boolean closed; // under the lock

@@ -81,7 +81,12 @@ public final class SystemEnvironment implements Environment {
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
     Future<?> future = timers.schedule(task, Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
-    return () -> future.cancel(false);
+    return () -> cancel(future);
+  }
+
+  /** A method of its own, so that BlockHound can allow the timer queue's lock by name. */
+  private static void cancel(Future<?> timer) {
+    timer.cancel(false);
   }
 
   @Override

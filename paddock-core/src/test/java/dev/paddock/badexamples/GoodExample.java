@@ -24,16 +24,13 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class GoodExample {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition condition = lock.newCondition();
-
   CompletableFuture<String> async(Executor executor) {
     return CompletableFuture.supplyAsync(() -> "", executor)
         .thenApplyAsync(s -> s, executor)
         .thenApply(s -> s);
   }
 
-  void waits() throws InterruptedException {
+  void waits(ReentrantLock lock, Condition condition) throws InterruptedException {
     lock.lock();
     try {
       while (!Thread.currentThread().isInterrupted()) {

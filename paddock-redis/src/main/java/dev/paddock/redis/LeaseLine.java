@@ -8,11 +8,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.ShortLock;
 import java.util.HexFormat;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -41,7 +41,7 @@ final class LeaseLine implements HintSubscription {
   private final Consumer<LeaseLine> onClose;
   private final HintSubscription subscription;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
 
   // Under the lock. The line from this place on, and the line that it will be when the time is up.
   private String turn = "";

@@ -6,13 +6,13 @@ package dev.paddock.internal.cache;
 
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.Generation;
+import dev.paddock.spi.ShortLock;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ final class RecentGenerations {
   private static final class Shard {
     volatile @Nullable Reading latest;
     volatile boolean perKey;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final ShortLock lock = new ShortLock();
     private final Set<Long> seen = new HashSet<>();
     private long current;
 

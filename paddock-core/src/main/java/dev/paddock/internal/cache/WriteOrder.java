@@ -7,6 +7,7 @@ package dev.paddock.internal.cache;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +61,7 @@ final class WriteOrder {
     void send(boolean outage, Consumer<Boolean> done);
   }
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private final Map<StoreKey, ArrayDeque<Write>> queues = new HashMap<>();
   private final Map<StoreKey, Write> deferred = new HashMap<>();
   private final EngineContext engine;

@@ -17,6 +17,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.MarkerStore.Marker;
 import dev.paddock.spi.ReadReply;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.util.ArrayList;
@@ -27,7 +28,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -121,7 +121,7 @@ public final class Barriers {
   private final Known all = new Known();
   private volatile long missedNanos;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private boolean busy; // guarded by lock
   private Round next = new Round(); // guarded by lock
 

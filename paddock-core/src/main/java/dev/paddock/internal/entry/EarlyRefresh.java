@@ -8,10 +8,10 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheEvent;
 import dev.paddock.internal.Events;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Decides at each hit of one cache whether the value is refreshed before it expires, and watches
@@ -34,7 +34,7 @@ public final class EarlyRefresh {
   private final double beta;
   private final double part;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private int refreshes;
   private double partsLeft;
   private boolean warned;

@@ -9,11 +9,11 @@ import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +42,7 @@ public final class LocalState<K, V> implements ChangeListener {
   private final AtomicLong generation = new AtomicLong();
 
   /** Makes checking a stamp and writing one step with respect to invalidations. */
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
 
   private final AtomicBoolean watchingOutage = new AtomicBoolean();
   private volatile long watchUntilNanos;

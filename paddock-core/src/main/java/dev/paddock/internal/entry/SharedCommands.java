@@ -7,11 +7,11 @@ package dev.paddock.internal.entry;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.spi.ShortLock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * reply is newer than the calls it answers.
  */
 final class SharedCommands<T> {
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
 
   /** Has an entry for each command in flight. */
   private final Map<String, List<StoreCallback<T>>> waiting = new HashMap<>();

@@ -14,13 +14,13 @@ import dev.paddock.internal.Limits;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LossWatch;
+import dev.paddock.spi.ShortLock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ final class HeldLease implements Lease {
   private final long acquiredNanos;
   private final long holdAtLeastNanos;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private final List<Runnable> callbacks = new ArrayList<>();
   private State state = State.HELD;
   private LeaseEvent.@Nullable LossReason lossReason;

@@ -11,6 +11,7 @@ import dev.paddock.BulkLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +84,7 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
   private final Runnable onDecided;
   private final Runnable onIdle;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   // Under the lock.
   private final Set<StoreKey> expected = new HashSet<>();
   private List<Part<K, V>> ready = new ArrayList<>();

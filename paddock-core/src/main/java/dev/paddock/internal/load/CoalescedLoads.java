@@ -11,12 +11,12 @@ import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,7 @@ public final class CoalescedLoads<K, V> implements AsyncLoader<K, V> {
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
   private final BulkLoader<K, V> loader;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
 
   /** Under the lock; null if none is open. */
   private @Nullable Batch open;

@@ -9,12 +9,12 @@ import dev.paddock.internal.Events;
 import dev.paddock.internal.store.Gateway;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,7 @@ final class FillLease {
   final long epoch;
   final long seq;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private final List<Runnable> onLost = new ArrayList<>();
   private State state = State.HELD;
 

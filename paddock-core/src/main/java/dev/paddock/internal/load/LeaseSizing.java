@@ -9,10 +9,10 @@ import dev.paddock.CacheEvent;
 import dev.paddock.internal.Events;
 import dev.paddock.internal.Limits;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -47,7 +47,7 @@ final class LeaseSizing {
   private final long floorMillis;
   private final long capMillis;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private final Histogram[] slices = new Histogram[SLICES];
   private final Histogram sum = newHistogram();
   private int slice;

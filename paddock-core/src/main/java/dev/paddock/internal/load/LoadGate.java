@@ -5,13 +5,13 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.ShortLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +25,7 @@ public final class LoadGate {
 
   private final int most;
   private final int mostQueued;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private final ArrayDeque<Ticket> line = new ArrayDeque<>();
   private int running;
 

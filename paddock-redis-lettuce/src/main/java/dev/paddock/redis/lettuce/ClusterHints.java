@@ -9,6 +9,7 @@ import dev.paddock.redis.internal.Secrets;
 import dev.paddock.redis.internal.SlotSubscriptions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.ShortLock;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.pubsub.StatefulRedisClusterPubSubConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
@@ -19,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,7 @@ final class ClusterHints {
   private final HintChannels broadcast;
   private final ConcurrentHashMap<String, HintChannels> shards = new ConcurrentHashMap<>();
   private final SlotSubscriptions<ClusterNode> waits;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
 
   private @Nullable CompletableFuture<StatefulRedisClusterPubSubConnection<byte[], byte[]>>
       shared; // guarded by lock

@@ -8,13 +8,13 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.ShortLock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -34,7 +34,7 @@ final class LateTransport implements RedisTransport {
   private final Runnable onClosed;
   private final CompletableFuture<Void> tried = new CompletableFuture<>();
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private volatile @Nullable RedisTransport transport; // set under the lock
   private volatile boolean closed; // set under the lock
   private volatile @Nullable Throwable failure;

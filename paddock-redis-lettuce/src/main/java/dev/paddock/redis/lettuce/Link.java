@@ -8,6 +8,7 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.internal.Progress;
 import dev.paddock.redis.internal.Secrets;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.protocol.CommandType;
@@ -18,7 +19,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +90,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   private final AtomicInteger open = new AtomicInteger();
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ShortLock lock = new ShortLock();
   private volatile State state = State.UP;
   private Deque<Call<?>> waiting = new ArrayDeque<>(); // guarded by lock
   private Environment.@Nullable Timer bridgeEnd; // guarded by lock
@@ -158,7 +158,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
     switch (now) {
       case UP, BRIDGING -> {}
-      case DOWN -> refuse(call, "the connection is lost, and reconnecting goes on");
+      case DOWN -> refuse(call, "the connection is down; still reconnecting");
       case CLOSED -> refuse(call, "the connection was closed");
     }
   }

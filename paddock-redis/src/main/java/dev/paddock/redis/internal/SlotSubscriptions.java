@@ -6,12 +6,12 @@ package dev.paddock.redis.internal;
 
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.ShortLock;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +82,7 @@ public final class SlotSubscriptions<N> {
     private final int slot;
     private final Consumer<byte[]> onMessage;
     private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    private final ReentrantLock own = new ReentrantLock();
+    private final ShortLock own = new ShortLock();
 
     // Under the lock.
     private long joins;

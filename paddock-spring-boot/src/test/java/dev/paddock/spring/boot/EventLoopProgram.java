@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.PaddockListener;
+import dev.paddock.spi.ShortLock;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.List;
@@ -81,8 +82,8 @@ final class EventLoopProgram {
     int port = Integer.parseInt(arguments[0]);
     BlockHound.builder()
         .loadIntegrations()
-        // It reads /dev/urandom, which never waits.
-        .allowBlockingCallsInside("dev.paddock.internal.SystemEnvironment", "randomLong")
+        // Lettuce's own short lock, which any application that shares a connection can hit.
+        .allowBlockingCallsInside("io.lettuce.core.protocol.SharedLock", "incrementWriters")
         .blockingMethodCallback(method -> BLOCKED.add(new IllegalStateException("" + method)))
         .install();
     Contexts.runner(port)
@@ -105,6 +106,7 @@ final class EventLoopProgram {
     blockDeliberately();
     System.out.println("deliberately " + BLOCKED.size());
     BLOCKED.clear();
+    contendForShortLock();
     check("future", here, there, contentions, posts -> posts.future(1), 1);
     check("mono", here, there, contentions, posts -> posts.mono(2).toFuture(), -2);
     for (Throwable blocked : BLOCKED) {
@@ -157,6 +159,26 @@ final class EventLoopProgram {
     return Mono.defer(() -> Mono.fromFuture(call.get()))
         .subscribeOn(Schedulers.parallel())
         .toFuture();
+  }
+
+  /** Makes an event loop park on a lock, which real traffic does only by chance. */
+  private static void contendForShortLock() throws InterruptedException {
+    ShortLock lock = new ShortLock();
+    Thread loop =
+        new DefaultThreadFactory("netty")
+            .newThread(
+                () -> {
+                  lock.lock();
+                  lock.unlock();
+                });
+    lock.lock();
+    try {
+      loop.start();
+      await().atMost(LONG).until(() -> loop.getState() == Thread.State.WAITING);
+    } finally {
+      lock.unlock();
+    }
+    loop.join();
   }
 
   /** On a thread of Reactor's, and on one such as the Redis client has. */

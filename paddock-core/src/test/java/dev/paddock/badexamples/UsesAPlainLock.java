@@ -1,0 +1,14 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.badexamples;
+
+import java.util.concurrent.locks.ReentrantLock;
+
+// Never run.
+final class UsesAPlainLock {
+  Object lock() {
+    return new ReentrantLock();
+  }
+}

@@ -1,0 +1,29 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce.internal;
+
+import dev.paddock.spi.ShortLock;
+import reactor.blockhound.BlockHound;
+import reactor.blockhound.integration.BlockHoundIntegration;
+
+/** Allows the calls that BlockHound takes for blocking although they wait for no I/O. */
+public final class BlockHoundRules implements BlockHoundIntegration {
+  private static final String ENVIRONMENT = "dev.paddock.internal.SystemEnvironment";
+
+  /** Called by BlockHound's service loader. */
+  public BlockHoundRules() {}
+
+  @Override
+  public void applyTo(BlockHound.Builder builder) {
+    builder
+        .allowBlockingCallsInside(ShortLock.class.getName(), "lock")
+        // It reads /dev/urandom, which never waits.
+        .allowBlockingCallsInside(ENVIRONMENT, "randomLong")
+        // The JDK's executors guard their queues and worker sets with short locks.
+        .allowBlockingCallsInside(ENVIRONMENT, "schedule")
+        .allowBlockingCallsInside(ENVIRONMENT, "cancel")
+        .allowBlockingCallsInside("dev.paddock.internal.WorkerPool", "start");
+  }
+}

@@ -1,0 +1,10 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+
+/** Classes that other libraries load by name. Not part of the API. */
+@NullMarked
+package dev.paddock.redis.lettuce.internal;
+
+import org.jspecify.annotations.NullMarked;
