@@ -123,7 +123,8 @@ final class CacheToolIT {
             Json.read(show(server, "1", "--json").out(), ValueView.Report.class);
         assertThat(report.loader()).matches("[0-9a-f]{32}");
         assertThat(show(server, "1").out())
-            .contains(report.loader() + " loads: granted or renewed", "nobody waits");
+            .contains(
+                report.loader() + " loads: granted or renewed", "no other process is waiting");
       } finally {
         go.countDown();
       }
@@ -148,7 +149,7 @@ final class CacheToolIT {
       Ran gone = cache("invalidate", "posts", "1", "--hold-off=1m", at[0], at[1]);
       assertThat(gone.exitCode()).isZero();
       assertThat(posts.getIfPresent("1")).isNull();
-      assertThat(show(server, "1").out()).contains("hold-off: after an invalidation");
+      assertThat(show(server, "1").out()).contains("hold-off after an invalidation");
 
       assertThat(posts.getIfPresent("2")).isEqualTo("two");
       assertThat(cache("invalidate", "posts", "--tag=news", at[0], at[1]).exitCode()).isZero();
