@@ -12,8 +12,8 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bulk loader that starts a load and returns at once. It can be used wherever a {@link
- * BulkLoader} can; no thread waits for it while it loads.
+ * A {@link BulkLoader} for an asynchronous source. It returns a stage immediately, so no thread is
+ * blocked while it loads. You can pass it wherever a {@code BulkLoader} is expected.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -21,17 +21,15 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface AsyncBulkLoader<K, V> extends BulkLoader<K, V> {
   /**
-   * Starts the load of some keys.
+   * Starts loading several keys. See {@link BulkLoader#load} for the contract.
    *
-   * @param keys as for {@link BulkLoader#load}
-   * @param context what is known of each key, and how to hand over or fail one by itself
-   * @return completes with the values by key, as for {@link BulkLoader#load}
+   * @return a stage that completes with the values by key
    * @throws Exception if the load could not be started
    */
   CompletionStage<? extends Map<? extends K, ? extends @Nullable V>> loadAsync(
       Set<K> keys, BulkContext<K, V> context) throws Exception;
 
-  /** Starts the load and waits for it. The engine calls {@link #loadAsync} instead. */
+  /** Starts the load and waits for it. Paddock calls {@link #loadAsync} instead. */
   @Override
   // The engine looks at the type; a lambda cast to BulkLoader is one, which is what it says.
   @SuppressWarnings("FunctionalInterfaceMethodChanged")

@@ -10,8 +10,9 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A loader that starts a load and returns at once. It can be used wherever a {@link Loader} can; no
- * thread waits for it while it loads.
+ * A {@link Loader} for an asynchronous source. It returns a stage immediately, so no thread is
+ * blocked while it loads. You can pass it wherever a {@code Loader} is expected, and create one
+ * with {@link Loader#async}.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -19,17 +20,16 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface AsyncLoader<K, V> extends Loader<K, V> {
   /**
-   * Starts the load of a key.
+   * Starts loading a key. See {@link Loader#load} for the contract.
    *
-   * @param key the key
-   * @param context the stale value, the state of the lease, and how to store the result
-   * @return completes with the value, or with null for "there is none"
+   * @return a stage that completes with the value, or with null if the source has none; the stage
+   *     itself must not be null
    * @throws Exception if the load could not be started
    */
   CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context)
       throws Exception;
 
-  /** Starts the load and waits for it. The engine calls {@link #loadAsync} instead. */
+  /** Starts the load and waits for it. Paddock calls {@link #loadAsync} instead. */
   @Override
   // The engine looks at the type; a lambda cast to Loader is a Loader, which is what it says.
   @SuppressWarnings("FunctionalInterfaceMethodChanged")

@@ -7,7 +7,7 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The circumstances of the load of several keys at once. Thread-safe.
+ * Lets a {@link BulkLoader} configure, complete or fail individual keys. It is thread-safe.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -15,32 +15,32 @@ import org.jspecify.annotations.Nullable;
 public interface BulkContext<K, V> {
 
   /**
-   * Returns the circumstances of the load of one key, through which its TTL is set for example. As
-   * with any load, what is set after the value was handed over has no effect.
+   * Returns the context of one key, for example to set its TTL or tags. Changes have no effect once
+   * the key's value has been delivered.
    *
    * @param key one of the keys of this load
-   * @return its context
-   * @throws IllegalArgumentException if the key is not among those of this load
+   * @throws IllegalArgumentException if the key is not part of this load
    */
   LoadContext<K, V> of(K key);
 
   /**
-   * Hands over the value of one key while the load goes on: it is stored, and its callers in other
-   * calls get it, without waiting for the rest. What the loader returns for the key later is
-   * ignored.
+   * Delivers the value of one key while the load continues. The value is stored, and other calls
+   * that wait for this key get it without waiting for the remaining keys. Anything that the loader
+   * later returns for the key is ignored.
    *
    * @param key one of the keys of this load
-   * @param value the value; null says that the source has none
-   * @throws IllegalArgumentException if the key is not among those of this load
+   * @param value the value, or null if the source has none
+   * @throws IllegalArgumentException if the key is not part of this load
    */
   void loaded(K key, @Nullable V value);
 
   /**
-   * Fails the load of one key alone. What the loader returns for the key later is ignored.
+   * Fails one key without affecting the others. Anything that the loader later returns for the key
+   * is ignored.
    *
    * @param key one of the keys of this load
-   * @param cause why; callers get it as the cause of a {@link LoadFailedException}
-   * @throws IllegalArgumentException if the key is not among those of this load
+   * @param cause becomes the cause of the key's {@link LoadFailedException}
+   * @throws IllegalArgumentException if the key is not part of this load
    */
   void failed(K key, Throwable cause);
 }

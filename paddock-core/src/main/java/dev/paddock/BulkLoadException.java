@@ -5,8 +5,8 @@
 package dev.paddock;
 
 /**
- * Some keys of a {@code getAll} failed. All others were settled before, and {@link #result} has
- * what they gave; the cause is the failure of the first key, the further ones (eight at most) are
+ * Thrown by {@link Cache#getAll} when some keys failed. The other keys have finished, and their
+ * values are in {@link #result}. The first failure is the cause, and up to eight more are
  * suppressed exceptions.
  */
 public final class BulkLoadException extends PaddockException {
@@ -14,15 +14,14 @@ public final class BulkLoadException extends PaddockException {
 
   private static final int SUPPRESSED_MAX = 8;
 
-  /** What became of each key; of no use after serialization, which loses it. */
+  /** The outcome of each key; not serialized. */
   @SuppressWarnings("serial") // transient: keys and values need not be serializable
   private final transient BulkResult<?, ?> result;
 
   /**
-   * Makes an exception.
+   * Creates an exception.
    *
-   * @param message which keys, and what to do
-   * @param result what became of each key, with at least one failure
+   * @param result the outcome of each key, with at least one failure
    */
   public BulkLoadException(String message, BulkResult<?, ?> result) {
     super(message, result.failures().values().iterator().next());
@@ -31,9 +30,8 @@ public final class BulkLoadException extends PaddockException {
   }
 
   /**
-   * Returns what became of each key. {@code tryGetAll} returns the same, with its types.
-   *
-   * @return the outcomes of all keys
+   * Returns the outcome of each key, or null if this exception was deserialized. Use {@link
+   * Cache#tryGetAll} for a typed result.
    */
   public BulkResult<?, ?> result() {
     return result;

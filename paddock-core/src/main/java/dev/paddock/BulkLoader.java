@@ -13,7 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the values of several keys at once, with one query for example.
+ * Reads the values of several keys from the source, typically with one query. See {@link
+ * Cache#getAll(java.util.Collection, BulkLoader)}.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -21,28 +22,25 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface BulkLoader<K, V> {
   /**
-   * Loads the values of some keys. It must read committed data no older than its own start. It
-   * blocks no other process: every key it is given is leased to this one, or could not be leased.
+   * Loads the values of several keys. It must read committed data that is no older than the start
+   * of this call.
    *
-   * @param keys the keys, at least one and at most {@code maxBulkSize}, in no particular order; not
-   *     to be changed
-   * @param context what is known of each key, and how to hand over or fail one by itself
-   * @return the values by key, of a map that finds them by the keys given; a key that is missing
-   *     there, or has null, and was not handed over or failed by itself, has no value in the
-   *     source, which is cached as a negative entry. Other keys are ignored
-   * @throws Exception if the load of all keys failed that were not handed over or failed by
-   *     themselves; callers get it as the cause of a {@link LoadFailedException} for each of them
+   * @param keys between one and {@link CacheBuilder#maxBulkSize} keys, in no particular order; do
+   *     not modify the set
+   * @param context configures, completes or fails individual keys
+   * @return the values by key. A requested key that is missing or maps to null is cached as a
+   *     negative entry, unless it was completed or failed through the context. Other keys are
+   *     ignored.
+   * @throws Exception to fail every key that has not been completed yet; it becomes the cause of
+   *     each key's {@link LoadFailedException}
    */
   Map<? extends K, ? extends @Nullable V> load(Set<K> keys, BulkContext<K, V> context)
       throws Exception;
 
   /**
-   * Makes a bulk loader of an asynchronous function, which no thread waits for while it loads.
+   * Adapts an asynchronous function, so that no thread is blocked while it loads.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param load starts the load; its stage completes with the values by key
-   * @return the loader
+   * @param load starts the load and returns a stage of the values by key
    */
   static <K, V> AsyncBulkLoader<K, V> async(
       Function<

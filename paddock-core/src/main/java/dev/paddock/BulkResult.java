@@ -11,20 +11,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What became of each key of a bulk read. Each key is in exactly one of values, absent and
- * failures; each of these is in the order in which the keys were given, and can't be changed.
+ * The outcome of each key of {@link Cache#tryGetAll}. Every key is in exactly one of {@code
+ * values}, {@code absent} and {@code failures}. The collections are unmodifiable and keep the order
+ * of the requested keys.
  *
- * @param values the values, stale ones included
+ * @param values the values, including stale ones
  * @param absent the keys that have no value in the source
- * @param failures why a key has no outcome: what {@code get} would have thrown for it
- * @param stale those of the values that are past their soft TTL
+ * @param failures for each failed key, the exception that {@code get} would have thrown
+ * @param stale the keys in {@code values} whose value is past its TTL
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
 public record BulkResult<K, V>(
     Map<K, V> values, Set<K> absent, Map<K, Throwable> failures, Set<K> stale) {
 
-  /** Keeps copies in the same order. */
+  /** Copies the collections, keeping their order. */
   public BulkResult {
     values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     absent = Collections.unmodifiableSet(new LinkedHashSet<>(absent));
@@ -32,11 +33,7 @@ public record BulkResult<K, V>(
     stale = Collections.unmodifiableSet(new LinkedHashSet<>(stale));
   }
 
-  /**
-   * Tells whether every key has an outcome.
-   *
-   * @return true if no key failed
-   */
+  /** Returns true if no key failed. */
   public boolean isComplete() {
     return failures.isEmpty();
   }

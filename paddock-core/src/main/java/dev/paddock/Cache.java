@@ -10,104 +10,104 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache shared by a fleet of processes, in which at most one process loads a key at a time.
+ * A distributed cache that prevents cache stampedes. When a key is missing, one caller across all
+ * processes loads it, and the others wait for that result.
  *
- * <p>{@code get} returns a fresh value; or a stale one at once, while it is refreshed in the
- * background; or has it loaded by one caller in the fleet, for whom the others wait, each no longer
- * than its {@code maxWait}; what happens then is the cache's {@link Otherwise}. On the store's
- * primary, a read that starts after {@link #invalidate} has returned never returns a value loaded
- * before it; what that does not cover is listed in the guide "guarantees and limits".
+ * <pre>{@code
+ * Cache<Long, String> titles = paddock.cache("titles", Codecs.string()).build();
  *
- * <p>It does not promise that loads never overlap: a lease can be lost while its holder still runs.
- * A store that is gone or slow costs reads that protection, never the answer: each process goes on
- * by itself, one load per key at a time.
+ * String title = titles.get(42L, id -> database.findTitle(id));
  *
- * <p>An {@link Error} that a loader throws on its caller's own thread goes on to that caller as it
- * is; everybody else who shares the load gets a {@link LoadFailedException} with it as the cause,
- * and so do asynchronous callers, while it goes on to the executor's thread.
+ * database.updateTitle(42L, "New title");
+ * titles.invalidate(42L); // after the commit
+ * }</pre>
  *
- * <p>Thread-safe. A loader runs on the thread that called {@code get}; for asynchronous calls and
- * background refreshes on the executor, and so do the dependents of the futures returned here.
- * Cancelling such a future, or interrupting a caller, touches no other caller. Values are shared by
- * the callers of one load and must not be changed. Caches live as long as the {@link Paddock} that
- * made them; after it is closed all methods throw {@link PaddockClosedException}.
+ * <p><b>Loading.</b> A <em>loader</em> is your function that reads a value from the source. It runs
+ * under a <em>lease</em>, a time-limited permission to load the key. A lease can be lost, for
+ * example during a long GC pause, so loads can overlap and a loader must be safe to run twice.
+ * Other callers wait up to {@link CacheBuilder#maxWait}, and {@link Otherwise} decides what they
+ * get after that.
+ *
+ * <p><b>Consistency.</b> On one Redis primary, a read that starts after {@link #invalidate} has
+ * returned never gets a value whose load began before the invalidation. Near caches, replica reads,
+ * outages and failovers weaken this; see "Guarantees and limits" in the manual.
+ *
+ * <p><b>Outages.</b> If Redis is down or slow, {@code get} still works, but each process loads keys
+ * independently. {@link #lookup} throws {@link StoreException}, and so do writes unless {@link
+ * CacheBuilder#returnWhenQueued} is set.
+ *
+ * <p><b>Threads.</b> Caches are thread-safe. By default, a loader runs on the thread that called
+ * {@code get}. Asynchronous calls, background refreshes, caches with a load timeout and batches of
+ * single reads run it on Paddock's executor instead. Interrupting a caller or cancelling its future
+ * does not affect other callers. Callers that share a load get the same object and must not modify
+ * it, unless {@link CacheBuilder#copyValues} is set.
+ *
+ * <p><b>Errors.</b> If a loader throws an {@link Error} on its caller's thread, that caller gets it
+ * unwrapped. Asynchronous callers and others that share the load get it as the cause of a {@link
+ * LoadFailedException}. After the {@link Paddock} is closed, reads and writes fail with {@link
+ * PaddockClosedException}.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
 public interface Cache<K, V> {
 
-  /**
-   * Returns the name of the cache.
-   *
-   * @return the name
-   */
+  /** Returns the name of the cache. */
   String name();
 
-  /**
-   * Returns the settings in force.
-   *
-   * @return the configuration
-   */
+  /** Returns the settings of the cache, including the defaults in effect. */
   CacheConfiguration<K, V> configuration();
 
   /**
-   * Returns the options that calls have unless told otherwise, to derive others from.
-   *
-   * @return the cache's defaults
+   * Returns the default options for calls to this cache, from which you derive per-call options.
    */
   CallOptions<K, V> options();
 
   /**
-   * Returns the value of a key, loading it with the cache's own loader if need be.
+   * Like {@link #get(Object, KeyLoader)}, but uses the {@linkplain CacheBuilder#loader(Loader)
+   * loader} or {@linkplain CacheBuilder#bulkLoader bulk loader} that the cache was built with.
    *
-   * @param key the key
-   * @return the value; null if the source has none
-   * @throws LoadFailedException if the load failed
-   * @throws FillTimeoutException if others were loading for too long and the cache says to fail
-   *     then
-   * @throws PaddockInterruptedException if the thread was interrupted
-   * @throws RecursiveLoadException if called by the loader of the same key
-   * @throws IllegalStateException if the cache was built without a loader
-   * @throws IllegalArgumentException if the key has no standard form, or more than 64 KiB
+   * @return the value, or null if the source has none
+   * @throws IllegalStateException if the cache was built without either
    */
   @Nullable V get(K key);
 
   /**
-   * Returns the value of a key, loading it if need be.
+   * Returns the cached value of a key, loading and storing it on a miss. If another caller or
+   * process is already loading the key, this call waits for that result instead. Within {@link
+   * CacheBuilder#serveStaleFor}, it returns a stale value immediately and refreshes it in the
+   * background.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @return the value; null if the source has none
-   * @throws LoadFailedException if the load failed
-   * @throws FillTimeoutException if others were loading for too long and the cache says to fail
-   *     then
+   * @param loader reads the value from the source
+   * @return the value, or null if the source has none
+   * @throws LoadFailedException if the load failed, or the key is in failure backoff ({@link
+   *     CacheBuilder#coolDown}), and no stale value or fallback applies
+   * @throws FillTimeoutException if the value did not arrive in time, and no stale value or
+   *     fallback applies
    * @throws PaddockInterruptedException if the thread was interrupted
-   * @throws RecursiveLoadException if called by the loader of the same key
-   * @throws IllegalArgumentException if the key has no standard form, or more than 64 KiB
+   * @throws RecursiveLoadException if called from the loader of the same key
+   * @throws IllegalArgumentException if the {@link KeyFormat} rejects the key, or the key is too
+   *     long (over 64 KiB by default)
+   * @throws TooManyLoadsException if a load limit rejected the load, and no stale value or fallback
+   *     applies
    */
   default @Nullable V get(K key, KeyLoader<? super K, ? extends V> loader) {
     return get(key, Loader.of(loader), options());
   }
 
   /**
-   * Returns the value of a key, loading it if need be, as {@link #get(Object, KeyLoader)} does.
+   * Like {@link #get(Object, KeyLoader)}, with a loader that also receives a {@link LoadContext}.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @return the value; null if the source has none
+   * @return the value, or null if the source has none
    */
   default @Nullable V get(K key, Loader<K, V> loader) {
     return get(key, loader, options());
   }
 
   /**
-   * Returns the value of a key, loading it if need be, as {@link #get(Object, KeyLoader)} does.
+   * Like {@link #get(Object, KeyLoader)}, with options for this call.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @param options options of this call
-   * @return the value; null if the source has none
+   * @return the value, or null if the source has none
    */
   default @Nullable V get(
       K key, KeyLoader<? super K, ? extends V> loader, CallOptions<K, V> options) {
@@ -115,53 +115,45 @@ public interface Cache<K, V> {
   }
 
   /**
-   * Returns the value of a key, loading it if need be, as {@link #get(Object, KeyLoader)} does.
+   * Like {@link #get(Object, Loader)}, with options for this call.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @param options options of this call
-   * @return the value; null if the source has none
+   * @return the value, or null if the source has none
    */
   @Nullable V get(K key, Loader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * As {@link #get(Object)}, without blocking.
+   * Like {@link #get(Object)}, but does not block. The loader runs on the executor.
    *
-   * @param key the key
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
+   * @return a future of the value, or of null if the source has none
+   * @throws IllegalStateException if the cache was built without a loader
    */
   CompletableFuture<@Nullable V> getAsync(K key);
 
   /**
-   * As {@link #get(Object, KeyLoader)}, without blocking. The loader runs on the executor.
+   * Like {@link #get(Object, KeyLoader)}, but does not block. The loader runs on the executor. An
+   * invalid key or a recursive call throws immediately; other failures complete the future
+   * exceptionally.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
+   * @return a future of the value, or of null if the source has none
    */
   default CompletableFuture<@Nullable V> getAsync(K key, KeyLoader<? super K, ? extends V> loader) {
     return getAsync(key, Loader.of(loader), options());
   }
 
   /**
-   * As {@link #get(Object, Loader)}, without blocking. The loader runs on the executor.
+   * Like {@link #getAsync(Object, KeyLoader)}, with a loader that also receives a {@link
+   * LoadContext}. For a source that is itself asynchronous, pass {@link Loader#async}.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
+   * @return a future of the value, or of null if the source has none
    */
   default CompletableFuture<@Nullable V> getAsync(K key, Loader<K, V> loader) {
     return getAsync(key, loader, options());
   }
 
   /**
-   * As {@link #get(Object, KeyLoader, CallOptions)}, without blocking. The loader runs on the
-   * executor.
+   * Like {@link #getAsync(Object, KeyLoader)}, with options for this call.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @param options options of this call
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
+   * @return a future of the value, or of null if the source has none
    */
   default CompletableFuture<@Nullable V> getAsync(
       K key, KeyLoader<? super K, ? extends V> loader, CallOptions<K, V> options) {
@@ -169,105 +161,92 @@ public interface Cache<K, V> {
   }
 
   /**
-   * As {@link #get(Object, Loader, CallOptions)}, without blocking. The loader runs on the
-   * executor.
+   * Like {@link #getAsync(Object, Loader)}, with options for this call.
    *
-   * @param key the key
-   * @param loader computes the value
-   * @param options options of this call
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
+   * @return a future of the value, or of null if the source has none
    */
   CompletableFuture<@Nullable V> getAsync(K key, Loader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * As {@link #getAll(Collection, BulkLoader)}, with the cache's own bulk loader.
+   * Like {@link #getAll(Collection, BulkLoader)}, but uses the bulk loader that the cache was built
+   * with.
    *
-   * @param keys the keys
-   * @return the values
    * @throws IllegalStateException if the cache was built without a {@link CacheBuilder#bulkLoader}
    */
   Map<K, V> getAll(Collection<? extends K> keys);
 
   /**
-   * As {@link #getAllAsync(Collection, BulkLoader)}, with the cache's own bulk loader.
+   * Like {@link #getAllAsync(Collection, BulkLoader)}, but uses the bulk loader that the cache was
+   * built with.
    *
-   * @param keys the keys
-   * @return completes with the values; exceptionally with what {@code getAll} throws
    * @throws IllegalStateException if the cache was built without a {@link CacheBuilder#bulkLoader}
    */
   CompletableFuture<Map<K, V>> getAllAsync(Collection<? extends K> keys);
 
   /**
-   * Returns the values of several keys, as {@link #getAll(Collection, BulkLoader, CallOptions)}
-   * does.
+   * Returns the values of several keys, loading the missing ones together. See {@link
+   * #getAll(Collection, BulkLoader, CallOptions)} for details.
    *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @return the values
+   * <pre>{@code
+   * Map<Long, String> found = titles.getAll(ids, (missing, context) -> database.findTitles(missing));
+   * }</pre>
+   *
+   * @return an unmodifiable map in the order of the keys, without those that the source does not
+   *     have
    */
   default Map<K, V> getAll(Collection<? extends K> keys, BulkLoader<K, V> loader) {
     return getAll(keys, loader, options());
   }
 
   /**
-   * Returns the values of several keys, by the rules of {@link #get} for each of them. They are
-   * read together; of those that are missing, the loader gets all that nobody else is loading, at
-   * most {@code maxBulkSize} at a time; what it returns is stored at once, and only then are the
-   * others waited for. So two calls that ask for the same keys never block each other, in whatever
-   * order they ask. Stale values are returned at once where they are accepted, and refreshed in the
-   * background by the same loader, together.
+   * Returns the values of several keys, loading the missing ones together. Each key has the
+   * guarantees of {@link #get(Object, KeyLoader)}, but the result is not an atomic snapshot.
    *
-   * <p>The loader runs on the calling thread, and in the background on the executor. The values are
-   * not of one moment: each is as fresh as {@code get} would have it.
+   * <p>The loader receives the missing keys that nobody else is loading, at most {@link
+   * CacheBuilder#maxBulkSize} at a time. Its values are stored before the call waits for the
+   * remaining keys, so overlapping calls cannot deadlock. Acceptable stale values are returned
+   * immediately and refreshed together in the background.
    *
-   * @param keys the keys, none null; a key that is there twice is read once
-   * @param loader computes the values of those that are missing
-   * @param options options of this call, for each key; {@code maxWait} counts from when the key's
-   *     chunk is read
-   * @return the values in the order of the keys, without the keys that have no value in the source;
-   *     unmodifiable
-   * @throws BulkLoadException if some keys failed, once all others are settled; it has their values
+   * <p>The loader runs on the calling thread, except in background refreshes and in caches with a
+   * load timeout.
+   *
+   * @param keys the keys, none of them null; duplicates are read once
+   * @param loader reads the missing keys from the source
+   * @param options applied to each key; {@code maxWait} starts when the key's chunk is read
+   * @return an unmodifiable map in the order of the keys, without those that the source does not
+   *     have
+   * @throws BulkLoadException if any key failed; it is thrown once the other keys have finished,
+   *     and contains their values
    * @throws PaddockInterruptedException if the thread was interrupted
    * @throws PaddockClosedException if the Paddock is closed
-   * @throws RecursiveLoadException if called by the loader of one of the keys; the cache's own bulk
-   *     loader may read other keys of its batch
-   * @throws IllegalArgumentException if a key has no standard form, or more than 64 KiB; then
-   *     nothing is read
+   * @throws RecursiveLoadException if called from the loader of one of the keys; the cache's own
+   *     bulk loader may read other keys of its batch
+   * @throws IllegalArgumentException if the {@link KeyFormat} rejects a key, or a key is too long;
+   *     nothing is read in that case
    */
   Map<K, V> getAll(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * As {@link #getAll(Collection, BulkLoader)}, without blocking. The loader runs on the executor.
+   * Like {@link #getAll(Collection, BulkLoader)}, but does not block. The loader runs on the
+   * executor.
    *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @return completes with the values; exceptionally with what {@code getAll} throws
+   * @return a future of the values, which fails with {@link BulkLoadException} if any key failed
    */
   default CompletableFuture<Map<K, V>> getAllAsync(
       Collection<? extends K> keys, BulkLoader<K, V> loader) {
     return getAllAsync(keys, loader, options());
   }
 
-  /**
-   * As {@link #getAll(Collection, BulkLoader, CallOptions)}, without blocking. The loader runs on
-   * the executor.
-   *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @param options options of this call, for each key
-   * @return completes with the values; exceptionally with what {@code getAll} throws
-   */
+  /** Like {@link #getAllAsync(Collection, BulkLoader)}, with options for this call. */
   CompletableFuture<Map<K, V>> getAllAsync(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * As {@link #getAll(Collection, BulkLoader, CallOptions)}, but tells what became of each key
-   * instead of failing because some did.
+   * Like {@link #getAll(Collection, BulkLoader)}, but reports failed keys in the result instead of
+   * throwing.
    *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @return what became of each key
+   * @return the outcome of each key
    * @throws PaddockInterruptedException if the thread was interrupted
    * @throws PaddockClosedException if the Paddock is closed
    */
@@ -275,262 +254,219 @@ public interface Cache<K, V> {
     return tryGetAll(keys, loader, options());
   }
 
-  /**
-   * As {@link #getAll(Collection, BulkLoader, CallOptions)}, but tells what became of each key
-   * instead of failing because some did.
-   *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @param options options of this call, for each key
-   * @return what became of each key
-   * @throws PaddockInterruptedException if the thread was interrupted
-   * @throws PaddockClosedException if the Paddock is closed
-   */
+  /** Like {@link #tryGetAll(Collection, BulkLoader)}, with options for this call. */
   BulkResult<K, V> tryGetAll(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * As {@link #tryGetAll(Collection, BulkLoader)}, without blocking. The loader runs on the
+   * Like {@link #tryGetAll(Collection, BulkLoader)}, but does not block. The loader runs on the
    * executor.
-   *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @return completes with what became of each key; exceptionally with what {@code tryGetAll}
-   *     throws
    */
   default CompletableFuture<BulkResult<K, V>> tryGetAllAsync(
       Collection<? extends K> keys, BulkLoader<K, V> loader) {
     return tryGetAllAsync(keys, loader, options());
   }
 
-  /**
-   * As {@link #tryGetAll(Collection, BulkLoader, CallOptions)}, without blocking. The loader runs
-   * on the executor.
-   *
-   * @param keys the keys
-   * @param loader computes the values of those that are missing
-   * @param options options of this call, for each key
-   * @return completes with what became of each key; exceptionally with what {@code tryGetAll}
-   *     throws
-   */
+  /** Like {@link #tryGetAllAsync(Collection, BulkLoader)}, with options for this call. */
   CompletableFuture<BulkResult<K, V>> tryGetAllAsync(
       Collection<? extends K> keys, BulkLoader<K, V> loader, CallOptions<K, V> options);
 
   /**
-   * Returns what is cached, by the same rules of freshness as {@code get}; never loads, never waits
-   * for a load.
+   * Returns the cached value of a key without loading it or waiting for a load. It returns a stale
+   * value whenever {@code get} would do so immediately, but starts no refresh.
    *
-   * @param key the key
-   * @return the value; null if there is none, if it is cached that there is none, and if the store
-   *     can't be reached
+   * @return the value, or null on a miss, on a negative entry or if the store is unavailable; use
+   *     {@link #lookup} to distinguish these
    * @throws PaddockInterruptedException if the thread was interrupted
    */
   @Nullable V getIfPresent(K key);
 
-  /**
-   * As {@link #getIfPresent}, without blocking.
-   *
-   * @param key the key
-   * @return completes with the value, or null
-   */
+  /** Like {@link #getIfPresent}, but does not block. */
   CompletableFuture<@Nullable V> getIfPresentAsync(K key);
 
   /**
-   * Returns what is cached, telling apart what {@link #getIfPresent} returns null for.
+   * Like {@link #getIfPresent}, but distinguishes a miss, a negative entry and a store failure.
    *
-   * @param key the key
-   * @return a value, the knowledge that there is none, or nothing
-   * @throws StoreException if the store can't be reached
+   * @throws StoreException if the store is unavailable
    * @throws PaddockInterruptedException if the thread was interrupted
    */
   Lookup<V> lookup(K key);
 
-  /**
-   * As {@link #lookup}, without blocking.
-   *
-   * @param key the key
-   * @return completes with what is known
-   */
+  /** Like {@link #lookup}, but does not block. */
   CompletableFuture<Lookup<V>> lookupAsync(K key);
 
   /**
-   * Stores a value. Loads in flight will not overwrite it.
+   * Stores a value with the cache's TTL. Loads that are already in progress cannot overwrite it.
    *
-   * @param key the key
-   * @param value the value; null stores a negative entry, or just invalidates if the cache keeps
-   *     none
-   * @throws StoreException if it was not stored, or that is unknown; the key is then invalidated,
-   *     now or {@linkplain #queuedInvalidations by replay}
-   * @throws CodecException if the value can't be encoded; what is stored stays
-   * @throws IllegalArgumentException if the value is larger than {@code maxValueBytes}; what is
-   *     stored stays
-   * @throws PaddockInterruptedException if the thread was interrupted; the value may be stored
+   * @param value the value; null stores a negative entry, or invalidates the key if {@link
+   *     CacheBuilder#negativeTimeToLive} is zero
+   * @throws StoreException if the store did not confirm the write; the key is then invalidated,
+   *     immediately or {@linkplain #queuedInvalidations by replay}
+   * @throws CodecException if the value cannot be encoded; the stored value is unchanged
+   * @throws IllegalArgumentException if the value exceeds {@link CacheBuilder#maxValueBytes}; the
+   *     stored value is unchanged
+   * @throws PaddockInterruptedException if the thread was interrupted; the value may still be
+   *     stored
    */
   default void put(K key, @Nullable V value) {
     put(key, value, options());
   }
 
   /**
-   * Stores a value, as {@link #put(Object, Object)} does.
+   * Like {@link #put(Object, Object)}, with a TTL or tags for this value.
    *
-   * @param key the key
-   * @param value the value, or null
-   * @param options options of this call, of which only the TTL matters
+   * @param options only the {@linkplain CallOptions#timeToLive(java.time.Duration) TTL} and the
+   *     {@linkplain CallOptions#tags(String...) tags} apply. With a TTL, null is stored as a
+   *     negative entry even if {@code negativeTimeToLive} is zero.
+   * @throws IllegalStateException if the options have tags and the cache was built without {@link
+   *     CacheBuilder#tagLag}
    */
   void put(K key, @Nullable V value, CallOptions<K, V> options);
 
   /**
-   * As {@link #put(Object, Object)}, without blocking.
+   * Like {@link #put(Object, Object)}, but does not block. A value that cannot be encoded or is too
+   * large throws immediately.
    *
-   * @param key the key
-   * @param value the value, or null
-   * @return completes when it is stored; exceptionally with what {@code put} throws
+   * @return a future that completes when the value is stored, or fails with {@link StoreException}
    */
   default CompletableFuture<@Nullable Void> putAsync(K key, @Nullable V value) {
     return putAsync(key, value, options());
   }
 
   /**
-   * As {@link #put(Object, Object, CallOptions)}, without blocking.
-   *
-   * @param key the key
-   * @param value the value, or null
-   * @param options options of this call, of which only the TTL matters
-   * @return completes when it is stored; exceptionally with what {@code put} throws
+   * Like {@link #putAsync(Object, Object)}, with a TTL or tags for this value. See {@link
+   * #put(Object, Object, CallOptions)}.
    */
   CompletableFuture<@Nullable Void> putAsync(K key, @Nullable V value, CallOptions<K, V> options);
 
   /**
-   * Removes a value. It is gone when this returns: no read that starts afterwards returns a value
-   * loaded before, also where a load is in flight.
+   * Removes the value of a key. Call it after the change to the source has been committed. A read
+   * that starts after this method returns never gets a value whose load began earlier, even if that
+   * load is still in progress. The {@linkplain Cache class documentation} lists the exceptions.
    *
-   * @param key the key
-   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   * @throws StoreException if the store did not confirm the invalidation, which is then {@linkplain
    *     #queuedInvalidations queued for replay}
-   * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
+   * @throws PaddockInterruptedException if the thread was interrupted; the invalidation may still
+   *     take effect
    */
   void invalidate(K key);
 
   /**
-   * As {@link #invalidate}, without blocking.
+   * Like {@link #invalidate}, but does not block.
    *
-   * @param key the key
-   * @return completes when the value is gone; exceptionally with what {@code invalidate} throws
+   * @return a future that completes when the value is removed, or fails with {@link StoreException}
    */
   CompletableFuture<@Nullable Void> invalidateAsync(K key);
 
   /**
-   * Removes several values, as {@link #invalidate} does each of them. All are tried, at most {@code
-   * maxBulkSize} at a time, also when some fail. It is not one step: a reader may find one key gone
-   * and the next still there.
+   * Removes the values of several keys, as {@link #invalidate} does for one. Every key is tried
+   * even if some fail. The operation is not atomic, so a reader may see some keys removed before
+   * others.
    *
-   * @param keys the keys, none null
-   * @throws StoreException if for some keys it did not happen, or that is unknown; it is then
-   *     {@linkplain #queuedInvalidations queued for replay}. The cause is the first failure,
-   *     further ones (eight at most) are suppressed
-   * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
+   * @param keys the keys, none of them null
+   * @throws StoreException if the store did not confirm some keys, which are then {@linkplain
+   *     #queuedInvalidations queued for replay}. The first failure is the cause, and up to eight
+   *     more are suppressed exceptions.
+   * @throws PaddockInterruptedException if the thread was interrupted; the invalidations may still
+   *     take effect
    */
   void invalidateAll(Collection<? extends K> keys);
 
   /**
-   * As {@link #invalidateAll}, without blocking.
+   * Like {@link #invalidateAll}, but does not block.
    *
-   * @param keys the keys
-   * @return completes when all are gone; exceptionally with what {@code invalidateAll} throws
+   * @return a future that completes when all values are removed, or fails with {@link
+   *     StoreException}
    */
   CompletableFuture<@Nullable Void> invalidateAllAsync(Collection<? extends K> keys);
 
   /**
-   * Invalidates all values that have a tag, however many, by raising a barrier that values are
-   * checked against when they are read. Values whose loads began before it count as missing from
-   * then on, those of loads in flight too. In this process that holds when the method returns;
-   * elsewhere after {@link CacheBuilder#tagLag} at most, and for values of a near cache after its
-   * TTL at most.
+   * Invalidates all values that have a tag, without scanning for keys. Tagged values whose load
+   * began before this call count as misses, including those of loads still in progress.
    *
-   * @param tag the tag, 1 to 255 bytes of UTF-8
+   * <p>This process sees the invalidation when the method returns. Other processes see it within
+   * {@link CacheBuilder#tagLag}, or within {@link CacheBuilder#nearTimeToLive} for values in their
+   * near caches.
+   *
+   * @param tag 1 to 255 bytes of UTF-8
    * @throws IllegalStateException if the cache was built without {@link CacheBuilder#tagLag}
    * @throws IllegalArgumentException if the tag is empty or too long
-   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   * @throws StoreException if the store did not confirm the invalidation, which is then {@linkplain
    *     #queuedInvalidations queued for replay}
-   * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
+   * @throws PaddockInterruptedException if the thread was interrupted; the invalidation may still
+   *     take effect
+   * @see LoadContext#tags
+   * @see CallOptions#tags(String...)
    */
   void invalidateTag(String tag);
 
   /**
-   * As {@link #invalidateTag}, without blocking.
+   * Like {@link #invalidateTag}, but does not block.
    *
-   * @param tag the tag
-   * @return completes when it has happened; exceptionally with what {@code invalidateTag} throws
+   * @return a future that completes when the tag is invalidated, or fails with {@link
+   *     StoreException}
    */
   CompletableFuture<@Nullable Void> invalidateTagAsync(String tag);
 
   /**
-   * Invalidates all values of this cache, as {@link #invalidateTag} does those that have a tag.
-   * Nothing is deleted: what is outdated goes with its TTL, or when it is replaced.
+   * Invalidates all values of this cache, with the same guarantees as {@link #invalidateTag}. No
+   * keys are deleted: the old values stay in the store until they expire or are replaced.
    *
    * @throws IllegalStateException if the cache was built without {@link CacheBuilder#tagLag}
-   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   * @throws StoreException if the store did not confirm the invalidation, which is then {@linkplain
    *     #queuedInvalidations queued for replay}
-   * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
+   * @throws PaddockInterruptedException if the thread was interrupted; the invalidation may still
+   *     take effect
    */
   void clear();
 
   /**
-   * As {@link #clear}, without blocking.
+   * Like {@link #clear}, but does not block.
    *
-   * @return completes when it has happened; exceptionally with what {@code clear} throws
+   * @return a future that completes when the cache is cleared, or fails with {@link StoreException}
    */
   CompletableFuture<@Nullable Void> clearAsync();
 
   /**
-   * Makes a value stale from now on: callers that accept a stale value still get it while the next
-   * call refreshes it. Loads in flight are not stored.
+   * Marks a value as stale, so that the next {@code get} refreshes it. Callers that accept stale
+   * values still get it during the refresh. Loads that are already in progress are not stored.
    *
-   * @param key the key
-   * @throws StoreException if it did not happen, or that is unknown; it is then {@linkplain
+   * @throws StoreException if the store did not confirm the change, which is then {@linkplain
    *     #queuedInvalidations queued for replay}
-   * @throws PaddockInterruptedException if the thread was interrupted; it may have happened
+   * @throws PaddockInterruptedException if the thread was interrupted; the change may still take
+   *     effect
    */
   void expire(K key);
 
   /**
-   * As {@link #expire}, without blocking.
+   * Like {@link #expire}, but does not block.
    *
-   * @param key the key
-   * @return completes when the value is stale; exceptionally with what {@code expire} throws
+   * @return a future that completes when the value is stale, or fails with {@link StoreException}
    */
   CompletableFuture<@Nullable Void> expireAsync(K key);
 
   /**
-   * Loads the value now with the cache's own loader, however fresh it is. If a load of the key is
-   * in flight in this process, its result counts; if another process is loading it, or the key is
-   * in its cool-down, the result is the value at hand, if any, else that of the other or a {@link
-   * LoadFailedException}. A result that is too large to be stored is returned, and the value at
-   * hand stays.
+   * Reloads a key with the cache's own loader, even if its value is fresh. The loader runs on the
+   * executor.
    *
-   * @param key the key
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
+   * <p>If this process is already loading the key, the call joins that load. If another process is
+   * loading it, or the key is in failure backoff, the call returns the current value. Without a
+   * current value, it waits or fails as {@code get} does. A result that is too large to store is
+   * returned, and the stored value is unchanged.
+   *
+   * @return a future of the value, or of null if the source has none
    * @throws IllegalStateException if the cache was built without a loader
    */
   CompletableFuture<@Nullable V> refresh(K key);
 
-  /**
-   * As {@link #refresh(Object)}, with a loader of its own.
-   *
-   * @param key the key
-   * @param loader computes the value, on the executor
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
-   */
+  /** Like {@link #refresh(Object)}, with the given loader. */
   CompletableFuture<@Nullable V> refresh(K key, Loader<K, V> loader);
 
   /**
-   * As {@link #refresh(Object, Loader)}, with a TTL, tags or other options for this call.
+   * Like {@link #refresh(Object, Loader)}, with a TTL, tags or other options for this call.
    *
-   * @param key the key
-   * @param loader computes the value, on the executor
-   * @param options options of this call
-   * @return completes with the value, or null; exceptionally with what {@code get} throws
-   * @throws UnsupportedOperationException from a third-party cache that does not override it
+   * @throws UnsupportedOperationException if a third-party implementation does not override this
+   *     method
    */
   default CompletableFuture<@Nullable V> refresh(
       K key, Loader<K, V> loader, CallOptions<K, V> options) {
@@ -549,19 +485,13 @@ public interface Cache<K, V> {
     return 0;
   }
 
-  /**
-   * Tells whether the cache is switched on.
-   *
-   * @return false if every call goes straight to its loader
-   */
+  /** Returns whether the cache is enabled in this process. See {@link #setEnabled}. */
   boolean isEnabled();
 
   /**
-   * Switches the cache on or off at run time, in this process. Off, each {@code get} runs its own
-   * loader and nothing is read or stored; {@code put}, {@code invalidate} and {@code expire} still
-   * reach the store, so that nothing outdated is there when it is switched on again.
-   *
-   * @param enabled whether to use the cache
+   * Enables or disables the cache in this process at run time. While it is disabled, each {@code
+   * get} runs its own loader without reading or storing anything. Writes and invalidations still
+   * reach the store, so the cache holds no outdated values when you enable it again.
    */
   void setEnabled(boolean enabled);
 }

@@ -13,11 +13,23 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one {@link Cache}. Each option is checked when it is set and can be set once; options that
- * contradict each other are refused by {@link #build()}, never silently changed. Not thread-safe.
+ * Configures and creates a {@link Cache}. Get a builder from {@link Paddock#cache}.
  *
- * @param <K> the widest type that the keys can have: {@code Object} until an option or the variable
- *     that takes the cache narrows it
+ * <pre>{@code
+ * Cache<Long, String> titles =
+ *     paddock
+ *         .<Long, String>cache("titles", Codecs.string())
+ *         .timeToLive(Duration.ofMinutes(10))
+ *         .serveStaleFor(Duration.ofMinutes(1))
+ *         .loader(id -> database.findTitle(id))
+ *         .build();
+ * }</pre>
+ *
+ * <p>Every option has a default and can be set once. A value that is out of range is rejected
+ * immediately, and {@link #build()} rejects conflicting options. A builder is not thread-safe.
+ *
+ * @param <K> the type of the keys; {@code Object} until a type argument, an option or the target of
+ *     {@link #build()} narrows it
  * @param <V> the type of the values
  */
 public final class CacheBuilder<K, V> {
@@ -84,11 +96,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets the loader of {@link Cache#get(Object)} and {@link Cache#refresh(Object)}.
+   * Sets the loader for {@link Cache#get(Object)} and {@link Cache#refresh(Object)}. It cannot be
+   * combined with {@link #bulkLoader}.
    *
-   * @param <K1> the type of the keys from here on
-   * @param function computes a value
-   * @return this
+   * @param <K1> the key type of the returned builder
    * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> loader(KeyLoader<? super K1, ? extends V> function) {
@@ -96,11 +107,9 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets the loader of {@link Cache#get(Object)} and {@link Cache#refresh(Object)}.
+   * Like {@link #loader(KeyLoader)}, with a loader that also receives a {@link LoadContext}.
    *
-   * @param <K1> the type of the keys from here on
-   * @param function computes a value
-   * @return this
+   * @param <K1> the key type of the returned builder
    * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> loader(Loader<K1, V> function) {
@@ -110,15 +119,13 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets a loader of several keys in place of {@link #loader(Loader)}. It is that of {@link
-   * Cache#getAll(java.util.Collection)}, and {@link Cache#get(Object)} and {@link
-   * Cache#refresh(Object)} use it too: keys that have to be loaded within {@link #bulkWindow} of
-   * each other, by whatever callers, go to one call of it, on the executor. Each key has its lease,
-   * as ever, so no other process loads it.
+   * Sets the loader for {@link Cache#getAll(java.util.Collection)}, which also batches single
+   * reads. Keys that {@link Cache#get(Object)} and {@link Cache#refresh(Object)} need to load
+   * within one {@link #bulkWindow} go to a single call of this loader, on the executor. Each key
+   * still has its own lease. It cannot be combined with {@link #loader(Loader)}.
    *
-   * @param <K1> the type of the keys from here on
-   * @param function computes values; gets {@link #maxBulkSize} keys at most
-   * @return this
+   * @param <K1> the key type of the returned builder
+   * @param function reads up to {@link #maxBulkSize} keys from the source
    * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> bulkLoader(BulkLoader<K1, V> function) {
@@ -129,12 +136,11 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a key that has to be loaded waits for others to be loaded with it, where there is
-   * a {@link #bulkLoader}. It adds to the time of each such load, unless the call is full before.
+   * Sets how long a miss waits for other misses to join its batch. This delays the load unless the
+   * batch fills up first. It requires a {@link #bulkLoader}.
    *
-   * @param duration 0 to 1 second; 2 ms by default. 0 takes along what comes before a thread gets
-   *     to it
-   * @return this
+   * @param duration 0 to 1 second; 2 ms by default. 0 batches only the keys that are already
+   *     queued.
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -144,11 +150,9 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how keys become bytes; {@link KeyFormats#standard()} by default.
+   * Sets how keys are converted to bytes. The default is {@link KeyFormats#standard()}.
    *
-   * @param <K1> the type of the keys from here on
-   * @param format the format
-   * @return this
+   * @param <K1> the key type of the returned builder
    * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> keyFormat(KeyFormat<? super K1> format) {
@@ -160,11 +164,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets what a caller gets when waiting did not help; {@link Otherwise#fail()} by default.
+   * Sets what a caller gets when no value arrives in time: an exception, a fallback or an extra
+   * load. The default is {@link Otherwise#fail()}.
    *
-   * @param <K1> the type of the keys from here on
-   * @param choice the choice
-   * @return this
+   * @param <K1> the key type of the returned builder
    * @throws IllegalStateException if it was set before
    */
   public <K1 extends K> CacheBuilder<K1, V> otherwise(Otherwise<K1, V> choice) {
@@ -174,10 +177,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Makes callers wait for a fresh value although stale ones are kept ({@link #serveStaleFor}); a
-   * call can still say that a stale one will do. By default a kept stale value is served.
+   * Makes callers wait for a fresh value even if the cache keeps stale ones. A call can still opt
+   * in with {@link CallOptions#allowStale()}. It cannot be combined with a near cache or {@link
+   * #softLoadTimeout}.
    *
-   * @return this
    * @throws IllegalStateException if it was called before
    */
   public CacheBuilder<K, V> alwaysFresh() {
@@ -186,10 +189,9 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether the cache is switched on at first, see {@link Cache#setEnabled}; true by default.
+   * Sets whether the cache starts out enabled. See {@link Cache#setEnabled}.
    *
-   * @param on whether it is on
-   * @return this
+   * @param on true by default
    * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> enabled(boolean on) {
@@ -198,10 +200,9 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a value is fresh (soft TTL), before jitter.
+   * Sets the time to live (TTL): how long a value is fresh, before {@link #jitter} shortens it.
    *
    * @param duration 1 ms to 10 years; 5 minutes by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -211,11 +212,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a value is kept past its soft TTL. In that time callers get it at once, stale,
-   * while one load in the fleet refreshes it.
+   * Enables stale-while-revalidate for this long after a value's TTL. During that time, callers get
+   * the stale value immediately while one process refreshes it.
    *
-   * @param duration 0 to 10 years; 0 by default: values are never stale
-   * @return this
+   * @param duration 0 (off) to 10 years; 0 by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -225,14 +225,15 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a value is kept past its soft TTL for callers whose load fails or takes too long:
-   * instead of an exception, or what {@link #otherwise} says, they get it, stale. Nobody gets it
-   * before. Failed loads follow each other no faster than {@link #coolDown} allows. It does not
-   * apply to calls that are {@link CallOptions#alwaysFresh() always fresh}.
+   * Keeps a value for this long after its TTL, as a fallback for loads that fail or time out.
+   * Callers first wait for the load, and get the stale value only if it does not succeed. That
+   * value takes precedence over {@link #otherwise}. {@linkplain CallOptions#alwaysFresh()
+   * Always-fresh calls} never get it.
    *
-   * @param duration 0 to 10 years; 0 by default: as long as {@link #serveStaleFor}. What is longer
-   *     of the two is how long the store keeps the value
-   * @return this
+   * <p>The store keeps a value for the longer of this window and {@link #serveStaleFor}, and the
+   * fallback applies for all of that time.
+   *
+   * @param duration 0 to 10 years; 0 by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -242,14 +243,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how eagerly values are refreshed before they expire: at each hit, at random, the likelier
-   * the nearer the expiry and the longer the load took, so that popular keys do not expire at all.
-   * One load in the fleet does it, in the background. The load time counts as at least 1 ms and at
-   * most a tenth of the TTL.
+   * Enables probabilistic early refresh (the XFetch algorithm), so that hot keys are reloaded
+   * before they expire. Each hit may start a background refresh, which only one process runs. The
+   * probability grows as the expiry approaches, and with the value's load time, which counts as at
+   * least 1 ms and at most a tenth of the TTL. It cannot be combined with {@link #earlyRefreshAt}.
    *
-   * @param beta 0 (never) to 10; 0 by default. 1 is the optimum of the paper (XFetch: Vattani,
-   *     Chierichetti, Lowenstein, VLDB 2015), more is earlier
-   * @return this
+   * @param beta 0 (off) to 10; 0 by default. Start with 1; higher values refresh earlier.
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -262,11 +261,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets the part of its TTL after which the next hit refreshes a value in the background; simpler
-   * and less well spread than {@link #earlyRefresh}, which it excludes.
+   * Refreshes a value in the background on the first hit after this fraction of its TTL. This is
+   * simpler than {@link #earlyRefresh}, but spreads refreshes less evenly. The two cannot be
+   * combined.
    *
-   * @param part above 0 to 1 (not early); 1 by default; 0.8 refreshes in the last fifth
-   * @return this
+   * @param part above 0 and at most 1; 1 (off) by default. For example, 0.8 refreshes in the last
+   *     fifth of the TTL.
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -280,11 +280,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets by how much a TTL is shortened at most, each time by another random part, so that values
-   * stored together do not expire together.
+   * Sets the largest fraction by which each TTL is randomly shortened, so that values stored
+   * together do not expire together.
    *
-   * @param part 0 to 0.5, as a part of the TTL; 0.1 by default
-   * @return this
+   * @param part 0 to 0.5; 0.1 by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -294,12 +293,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long the knowledge is kept that the source has no value. Negative entries are never
-   * served stale.
+   * Sets how long a null result is cached. Such a <em>negative entry</em> is never served stale.
    *
-   * @param duration 0 (not at all) to 10 years; by default 30 seconds or the soft TTL, whichever is
+   * @param duration 0 (not cached) to 10 years; by default 30 seconds or the TTL, whichever is
    *     shorter
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -313,11 +310,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a caller waits for the load of another caller or process. The caller whose loader
-   * runs is bounded by {@link #maxLoadTime} instead.
+   * Sets how long a caller waits for another caller's load or for a load permit, from the start of
+   * its call. After that it gets a stale fallback value if there is one, or else what {@link
+   * #otherwise} specifies. To limit the wait for a caller's own loader, use {@link
+   * #hardLoadTimeout}.
    *
-   * @param duration 0 (not at all) to 1 day; 5 seconds by default
-   * @return this
+   * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -327,14 +325,16 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Fixes the length of the fill lease. By default it is measured instead: twice the 99th
-   * percentile of the load times of the last ten minutes, between {@link #leaseFloor} and {@link
-   * #leaseCap}, and 10 seconds, moved into that range, until 20 loads have been measured. Renewal
-   * covers the unusual loads, and the lease bounds how long a key waits for a process that died.
+   * Sets a fixed duration for the fill lease, which is the permission to load a key. The duration
+   * limits how long a crashed process blocks the key. Slower loads keep their lease by {@linkplain
+   * #renewal renewal}.
    *
-   * @param duration 1 ms to 1 day, between {@link #leaseFloor} and {@link #leaseCap}, which {@link
-   *     #build()} checks
-   * @return this
+   * <p>By default the duration is adaptive: twice the 99th percentile of the load times of about
+   * the last ten minutes, or 10 seconds until 20 loads have been measured. Both are clamped between
+   * {@link #leaseFloor} and {@link #leaseCap}.
+   *
+   * @param duration 1 ms to 1 day; {@link #build()} also checks that it is between {@link
+   *     #leaseFloor} and {@link #leaseCap}
    * @throws IllegalArgumentException if it is not between 1 ms and 1 day
    * @throws IllegalStateException if it was set before
    */
@@ -344,12 +344,11 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets the shortest lease. It should be longer than a pause of the process that is no surprise: a
-   * lease that is lost to one means a second load.
+   * Sets the minimum duration of a fill lease. Keep it above your longest expected GC pause,
+   * because a lost lease can cause a duplicate load.
    *
-   * @param duration 1 ms to 1 day; by default 1 second, or {@link #leaseCap} if that is shorter;
-   *     100 ms where {@link #leaseTime} is fixed
-   * @return this
+   * @param duration 1 ms to 1 day. The default is 1 second or {@link #leaseCap}, whichever is
+   *     shorter, or 100 ms if {@link #leaseTime} is set.
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -359,10 +358,9 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets the longest lease.
+   * Sets the maximum duration of a fill lease.
    *
    * @param duration 1 ms to 1 day; 5 minutes by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -372,11 +370,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether the lease is extended at each third of its length while the load runs; the first
-   * time at half of it where the length is measured.
+   * Sets whether the fill lease is renewed while a load runs. Renewal happens after each third of
+   * the lease's duration, except that an adaptive lease is first renewed halfway through.
    *
    * @param enabled true by default
-   * @return this
    * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> renewal(boolean enabled) {
@@ -385,12 +382,14 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets when a load is given up: its lease is extended no more and nobody waits for it any longer.
-   * A value that still comes is stored unless something newer has happened. A loader on its
-   * caller's thread can't be stopped: that one call takes as long as its loader.
+   * Sets when a load is abandoned: its lease is no longer renewed, and its waiters time out. A
+   * value that arrives later can still be stored, unless the key was written or invalidated in the
+   * meantime.
+   *
+   * <p>The loader is not interrupted, so a caller that runs it on its own thread stays blocked
+   * until it returns. See {@link #hardLoadTimeout}.
    *
    * @param duration 1 ms to 1 day; 30 seconds by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -400,15 +399,15 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets after which time a caller with a stale value at hand takes that one; the load goes on in
-   * the background. With {@link #serveStaleFor} such a caller would not wait at all otherwise, with
-   * {@link #failSafeFor} until the load has ended. Needs one of the two.
+   * Sets how long a caller that has a stale value waits for a fresh one. After that it gets the
+   * stale value, and the load continues in the background. It requires {@link #serveStaleFor} or
+   * {@link #failSafeFor}. Without this timeout, the former does not wait at all and the latter
+   * waits for the whole load.
    *
-   * <p>Loads then run on the executor instead of their caller's thread, which can't leave a load
-   * that runs on its stack: thread-bound transactions and contexts do not reach the loader.
+   * <p>With this timeout, loaders run on the executor, outside the caller's transaction and without
+   * its thread-local state. See {@link #taskDecorator}.
    *
    * @param duration 1 ms to 1 day, from the start of the call; none by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -419,16 +418,16 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a caller waits for its own load. After that it gets a stale value if one was kept
-   * for this, the fallback if {@link #otherwise} has one, else a {@link FillTimeoutException}; the
-   * load goes on in the background, until {@link #maxLoadTime}. Callers who wait for the load of
-   * another are bounded by {@link #maxWait}.
+   * Sets how long a caller waits for its own loader. After that it gets a stale value if there is
+   * one, or else its {@linkplain Otherwise#fallback fallback} or a {@link FillTimeoutException}.
+   * The load continues in the background. Waiting for another caller's load is limited by {@link
+   * #maxWait} instead.
    *
-   * <p>Loads then run on the executor, as with {@link #softLoadTimeout}.
+   * <p>With this timeout, loaders run on the executor, outside the caller's transaction and without
+   * its thread-local state. See {@link #taskDecorator}.
    *
-   * @param duration 1 ms to 1 day, from the start of the load; none by default. Not below {@link
-   *     #softLoadTimeout} and not above {@link #maxLoadTime}
-   * @return this
+   * @param duration 1 ms to 1 day, from the start of the load; none by default. It must be between
+   *     {@link #softLoadTimeout} and {@link #maxLoadTime}.
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -439,10 +438,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets for how long after a failed load nobody in the fleet starts the next one.
+   * Sets the failure backoff: how long after a failed load no process retries the key. During that
+   * time, callers immediately get a stale value, their fallback or a {@link LoadFailedException}.
    *
-   * @param duration 0 (no pause) to 1 day; 1 second by default
-   * @return this
+   * @param duration 0 (no backoff) to 1 day; 1 second by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -452,11 +451,11 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets for how long after an invalidation loaded values are returned but not stored. Set it above
-   * the lag of a replicated source, from whose replicas a load might read what was just replaced.
+   * Sets how long after a key is invalidated its loaded values are returned but not stored. If
+   * loaders read from a database replica, set this above the replication lag, so that old data is
+   * not cached again. It does not apply to {@link Cache#invalidateTag} or {@link Cache#clear}.
    *
-   * @param duration 0 (no pause) to 1 day; 0 by default
-   * @return this
+   * @param duration 0 to 1 day; 0 by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -466,14 +465,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long this process keeps what it has loaded while the store could not take it, so that
-   * in an outage each key is loaded once in that time and process. At most 10,000 values are kept.
-   * Other processes' invalidations do not reach them, so calls that are {@link
-   * CallOptions#alwaysFresh() always fresh} do not get them.
+   * Sets how long this process keeps the values that it loads during a store outage, so that not
+   * every call reaches the source. A cache keeps at most 10,000 such values, and none beyond its
+   * TTL. They can miss invalidations from other processes, so {@linkplain CallOptions#alwaysFresh()
+   * always-fresh calls} never get them.
    *
-   * @param duration 0 (nothing is kept) to 1 day; 5 seconds by default. Never longer than the value
-   *     is fresh
-   * @return this
+   * @param duration 0 (keep none) to 1 day; 5 seconds by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -484,15 +481,18 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how many loads of this cache run at once in this process, however many keys are asked for.
-   * Others wait in line, at most {@link #maxQueuedLoads} of them; their leases are kept. A caller
-   * that has waited for {@link #maxWait}, or whose load finds the line full, gets a stale value if
-   * one was kept for this, the fallback if {@link #otherwise} has one, or an exception: for a full
-   * line a {@link TooManyLoadsException}. A load inside a loader of the same thread is not counted,
-   * nor are calls that go straight to their loader.
+   * Limits the number of concurrent loads of this cache in this process (a bulkhead). For a limit
+   * across processes, use {@link #loadLimit(LoadLimit)}.
+   *
+   * <p>Up to {@link #maxQueuedLoads} further loads queue, and keep their leases while they do. A
+   * caller whose load is rejected or still queued after {@link #maxWait} gets a stale value or its
+   * fallback. Without either, it gets a {@link TooManyLoadsException} if the queue is full, or a
+   * {@link FillTimeoutException} after {@code maxWait}.
+   *
+   * <p>The limit does not apply to nested loads on a loader's thread, to {@code getAll}, or to
+   * calls that bypass the cache.
    *
    * @param loads 1 or more; no limit by default
-   * @return this
    * @throws IllegalArgumentException if it is less than 1
    * @throws IllegalStateException if it was set before
    */
@@ -506,10 +506,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how many loads of this cache wait in line when as many run as may.
+   * Sets how many loads of this cache may queue when {@link #maxConcurrentLoads} or the {@linkplain
+   * #loadLimit(LoadLimit) load limit} is reached. Further loads are rejected.
    *
-   * @param loads 0 (none waits) or more; 1,000 by default
-   * @return this
+   * @param loads 0 (no queue) or more; 1,000 by default
    * @throws IllegalArgumentException if it is negative
    * @throws IllegalStateException if it was set before
    */
@@ -525,14 +525,17 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Limits the concurrent loads of all caches and processes that use the limit's name. Up to {@link
-   * #maxQueuedLoads} loads wait for a permit, those with callers before refreshes. A caller without
-   * a permit after {@link #maxWait} gets a stale value, its fallback or a {@link
-   * TooManyLoadsException}. A call of a bulk loader takes one permit, and a nested load borrows
-   * that of the outer load. Without the store, each process uses its last known share.
+   * Limits the number of concurrent loads across all caches and processes that use the limit's
+   * name.
    *
-   * @param limit none by default; caches of one Paddock must agree on the settings for a name
-   * @return this
+   * <p>Up to {@link #maxQueuedLoads} loads queue for a permit, and those with waiting callers go
+   * before background refreshes. A caller without a permit after {@link #maxWait} gets a stale
+   * value, its fallback or a {@link TooManyLoadsException}. One call of a bulk loader takes one
+   * permit, and a nested load borrows the permit of the outer load. If the store is unavailable,
+   * each process uses its last known share of the permits.
+   *
+   * @param limit none by default; within one {@link Paddock}, limits with the same name must be
+   *     equal
    * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> loadLimit(LoadLimit limit) {
@@ -541,11 +544,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets what all keys of this cache begin with in the store, for example the name of the
-   * application and a colon.
+   * Sets a prefix for this cache's keys in the store, such as {@code "shop:"}. Use it when several
+   * applications share one Redis.
    *
    * @param prefix at most 200 characters; empty by default
-   * @return this
    * @throws IllegalArgumentException if it is longer, or has an unpaired surrogate
    * @throws IllegalStateException if it was set before
    */
@@ -555,10 +557,9 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets above which length payloads are compressed (deflate).
+   * Compresses encoded values that are larger than this size, using deflate.
    *
-   * @param bytes 0 bytes or more; never by default
-   * @return this
+   * @param bytes 0 or more; by default nothing is compressed
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -568,11 +569,11 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets the largest payload, before compression and after decompression. A larger loaded value is
-   * returned but not stored, a larger put is refused, a larger stored payload counts as unreadable.
+   * Sets the maximum size of an encoded value, before compression. A larger loaded value is
+   * returned but not stored, and {@code put} rejects one. A larger value found in the store counts
+   * as a miss.
    *
-   * @param bytes 0 bytes or more; 16 MiB by default
-   * @return this
+   * @param bytes 0 or more; 16 MiB by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -582,11 +583,10 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how many keys {@link Cache#getAll} asks the store for at once, and hands to one call of
-   * its loader, at most. A read of more goes through them in chunks, one after the other.
+   * Sets the maximum number of keys per store read and per call of a bulk loader. {@link
+   * Cache#getAll} processes more keys in consecutive chunks.
    *
    * @param keys 1 to 5,000; 500 by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -599,14 +599,18 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Keeps fresh values in this process too, for {@link #nearTimeToLive}, so that most hits need no
-   * command. Changes by other processes are told by messages, which usually arrive within
-   * milliseconds; where one is lost the TTL is the bound. All callers get the same object: they
-   * must not change it. Keys need {@code equals} and {@code hashCode}, and must not change; values
-   * of keys that are arrays are not kept. Off by default.
+   * Enables a near (L1) cache with this many entries. It keeps fresh values in this process for
+   * {@link #nearTimeToLive}, so repeated hits need no Redis command. There is no near cache by
+   * default.
    *
-   * @param entries 1 or more; beyond that the least useful are dropped
-   * @return this
+   * <p>Writes by other processes arrive as pub/sub notifications, usually within milliseconds. If a
+   * notification is lost, the old value is served for up to {@code nearTimeToLive}.
+   *
+   * <p>All callers get the same object and must not modify it. Keys must be immutable and implement
+   * {@code equals} and {@code hashCode}; array keys skip the near cache. A near cache cannot be
+   * combined with {@link #alwaysFresh} or a {@link #tagLag} of zero.
+   *
+   * @param entries 1 or more
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -617,12 +621,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * As {@link #nearMaxEntries}, bounded by weight instead.
+   * Like {@link #nearMaxEntries}, but limits the total weight of the entries instead of their
+   * number. The two cannot be combined.
    *
-   * @param <K1> the type of the keys from here on
+   * @param <K1> the key type of the returned builder
    * @param weight 1 or more
-   * @param weigher says what an entry weighs
-   * @return this
+   * @param weigher computes the weight of an entry
    * @throws IllegalArgumentException if the weight is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -636,11 +640,11 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets how long a value is kept in this process at most, never beyond its soft TTL. It is also
-   * how long one that another process has changed may be served if the message of that is lost.
+   * Sets how long a value stays in the near cache, though never beyond its TTL. This also limits
+   * how long an old value is served if a notification is lost. It requires {@link #nearMaxEntries}
+   * or {@link #nearMaxWeight}.
    *
    * @param duration 1 ms to 1 day; 5 seconds by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -651,16 +655,16 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Lets values have tags, and makes {@link Cache#invalidateTag} and {@link Cache#clear} work. Set
-   * it alike in all processes that share the cache. Off by default, for it costs a read of the
-   * barriers now and then.
+   * Enables tags, {@link Cache#invalidateTag} and {@link Cache#clear}, and sets how long other
+   * processes may take to see such an invalidation. Use the same value in every process that shares
+   * the cache. Tags are off by default because they cost extra commands.
    *
-   * @param lag how long after {@code invalidateTag} or {@code clear} has returned other processes
-   *     may still serve what it has outdated, 0 to 1 hour; with a near cache it is {@link
-   *     #nearTimeToLive} where that is longer and a message is lost. Within each such time a
-   *     process in use reads each barrier that it goes by about twice. 0 is strict: each read of a
-   *     value is followed by one of its barriers, and nothing outdated is served
-   * @return this
+   * <p>Each process rereads the invalidation timestamps that it uses about twice per lag. With a
+   * lag of zero, every read fetches them too, so invalidations take effect everywhere immediately.
+   * If a notification is lost, a near cache can still serve an old value for {@link
+   * #nearTimeToLive}.
+   *
+   * @param lag 0 to 1 hour; 1 second suits most caches
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -670,12 +674,11 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets by how much the clocks of a store's parts may differ: those of a cluster's masters, or of
-   * a primary and the replica that takes its place. Values whose loads begin within that time after
-   * an invalidation of their tag, in processes that have not heard of it, are loaded once more.
+   * Sets the clock skew that tag invalidation tolerates between Redis servers, such as the
+   * primaries of a cluster or a primary and its replica. A value whose load starts within this time
+   * after its tag was invalidated may be loaded a second time. It requires {@link #tagLag}.
    *
    * @param skew 0 to 1 hour; 100 ms by default
-   * @return this
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
    */
@@ -685,12 +688,12 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether the caller that wins a stale or early refresh runs it like a miss, on its own
-   * thread if it blocks. It gets the new value, or the old one if the load fails. All other callers
-   * get the old value immediately.
+   * Sets whether a stale or early refresh is run by the caller that triggers it, like a miss,
+   * instead of in the background. Use this if the loader needs thread-local state. That caller gets
+   * the new value, or the old one if the load fails. All other callers get the old value
+   * immediately.
    *
    * @param on false by default: refreshes run in the background
-   * @return this
    * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> refreshOnCaller(boolean on) {
@@ -699,13 +702,13 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Carries a caller's context to its loader when that runs on the executor: in background
-   * refreshes, in asynchronous calls and with load timeouts. Single reads combined into one call of
-   * the {@link #bulkLoader} have no single caller, so that call is not decorated.
+   * Sets a decorator that propagates the caller's context, such as a trace or a security context,
+   * to loaders that run on the executor. It applies to background refreshes, asynchronous calls and
+   * caches with a load timeout. It does not apply when the {@link #bulkLoader} batches single
+   * reads, because a batch has no single caller.
    *
    * @param decorator called on the calling thread at the start of each read that may load; the task
    *     it returns must run the given task on the same thread. None by default
-   * @return this
    * @throws IllegalStateException if it was set before
    */
   public CacheBuilder<K, V> taskDecorator(UnaryOperator<Runnable> decorator) {
@@ -801,12 +804,13 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Makes the cache.
+   * Creates the cache.
    *
-   * @param <K1> the type of its keys, which the variable it is assigned to decides
-   * @return the cache
-   * @throws IllegalStateException if there is a cache of that name already, or options contradict
-   *     each other
+   * @param <K1> the type of the keys, usually inferred from the variable that the cache is assigned
+   *     to
+   * @throws IllegalStateException if options conflict, or the {@link Paddock} already has a cache
+   *     with this name
+   * @throws PaddockClosedException if the {@link Paddock} is closed
    */
   public <K1 extends K> Cache<K1, V> build() {
     Duration ttl = or(timeToLive, Duration.ofMinutes(5));

@@ -9,55 +9,54 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one cache, checked and complete. Made by {@link CacheBuilder}, which documents
- * each of them and its default.
+ * The validated settings of a cache, with all defaults filled in. {@link CacheBuilder} describes
+ * each setting.
  *
  * @param name the name of the cache
- * @param codec turns values into bytes
- * @param keyFormat turns keys into bytes
- * @param loader the cache's own loader; null if each call brings its own, or it is the bulk loader
- * @param timeToLive soft TTL
- * @param serveStaleFor how long a value is kept past its soft TTL
- * @param failSafeFor how long a value is kept past its soft TTL for callers whose load fails or
- *     takes too long
- * @param staleAllowed whether a caller gets a stale value unless it says otherwise
- * @param jitter the largest part by which a TTL is shortened
- * @param earlyRefresh how eagerly values are refreshed before they expire, as the factor beta; 0
- *     for not at all
- * @param earlyRefreshAt the part of its TTL after which a value is refreshed; 1 for not early
- * @param negativeTimeToLive TTL of negative entries; zero if none are kept
- * @param maxWait how long a caller waits for the load of another
- * @param otherwise what it gets then
- * @param leaseTime length of the fill lease, if it is measured until there is a measure
- * @param leaseMeasured whether the length follows the load times
- * @param leaseFloor the shortest lease
- * @param leaseCap the longest lease
- * @param renewal whether the lease is extended while the load runs
- * @param maxLoadTime when a load is given up
- * @param softLoadTimeout after which a caller takes the stale value at hand; null for none
- * @param hardLoadTimeout after which a caller whose loader runs waits no longer; null for none
- * @param coolDown pause after a failed load
- * @param holdOff pause after an invalidation
- * @param outageTimeToLive how long this process keeps what the store could not take; zero for not
- * @param maxConcurrentLoads how many of its loads run at once in this process; {@link
+ * @param codec converts values to and from bytes
+ * @param keyFormat converts keys to bytes
+ * @param loader the cache's own loader; null if it has none or has a bulk loader
+ * @param timeToLive how long a value is fresh, before jitter
+ * @param serveStaleFor the stale-while-revalidate window after the TTL
+ * @param failSafeFor how long after its TTL a value is a fallback for failed or slow loads
+ * @param staleAllowed whether calls accept stale values by default
+ * @param jitter the largest fraction by which a TTL is randomly shortened
+ * @param earlyRefresh the beta of probabilistic early refresh; 0 if it is off
+ * @param earlyRefreshAt the fraction of the TTL after which a hit starts a refresh; 1 if it is off
+ * @param negativeTimeToLive how long a null result is cached; zero if it is not
+ * @param maxWait how long a caller waits for another caller's load
+ * @param otherwise what a caller gets when no value arrives in time
+ * @param leaseTime the duration of the fill lease, or its initial duration if it is adaptive
+ * @param leaseMeasured whether the lease duration adapts to the load times
+ * @param leaseFloor the minimum lease duration
+ * @param leaseCap the maximum lease duration
+ * @param renewal whether the lease is renewed while a load runs
+ * @param maxLoadTime when a load is abandoned
+ * @param softLoadTimeout how long a caller with a stale value waits for a fresh one; null if not
+ *     set
+ * @param hardLoadTimeout how long a caller waits for its own loader; null if not set
+ * @param coolDown the backoff after a failed load
+ * @param holdOff how long after an invalidation loaded values are not stored
+ * @param outageTimeToLive how long this process keeps values loaded during an outage
+ * @param maxConcurrentLoads the limit on concurrent loads in this process; {@link
  *     Integer#MAX_VALUE} for no limit
- * @param maxQueuedLoads how many wait for that
- * @param keyPrefix what all keys begin with
- * @param compressAbove payloads longer than this many bytes are compressed; {@link
+ * @param maxQueuedLoads how many loads may queue for a permit
+ * @param keyPrefix the prefix of the cache's keys in the store
+ * @param compressAbove the size in bytes above which values are compressed; {@link
  *     Integer#MAX_VALUE} for never
- * @param maxValueBytes the largest payload, compressed or not
- * @param maxBulkSize how many keys one MGET reads and one bulk load gets at most
- * @param bulkLoader the cache's own loader of several keys; null if there is none
- * @param bulkWindow how long a key waits for others to be loaded with it
- * @param nearMaximum the most entries of the near cache, or their most weight; 0 for none
- * @param nearWeigher what an entry of the near cache weighs; null if entries are counted
+ * @param maxValueBytes the maximum size of an encoded value, before compression
+ * @param maxBulkSize the maximum number of keys per store read and per bulk load
+ * @param bulkLoader the cache's own bulk loader; null if it has none
+ * @param bulkWindow how long a miss waits for others to join its batch
+ * @param nearMaximum the near cache's maximum number of entries or total weight; 0 if there is no
+ *     near cache
+ * @param nearWeigher computes the weight of a near cache entry; null if entries are counted
  * @param nearTimeToLive how long the near cache keeps a value
- * @param tagLag how long after an invalidation by tag other processes may serve what it has
- *     outdated; null if values have no tags
- * @param tagSkew by how much the clocks of the store's parts may differ
+ * @param tagLag how long other processes may take to see a tag invalidation; null if tags are off
+ * @param tagSkew the tolerated clock skew between the store's servers
  * @param loadLimit the fleet-wide limit on its loads; null for none
- * @param refreshOnCaller whether the caller that wins a refresh runs it
- * @param taskDecorator carries a caller's context to the executor; null for none
+ * @param refreshOnCaller whether a refresh is run by the caller that triggers it
+ * @param taskDecorator propagates a caller's context to the executor; null for none
  * @param copyValues whether callers that share a load get separate copies
  * @param shareUncachedResults whether waiters get the exception or skipped value of another caller
  * @param maxQueuedInvalidations how many failed invalidations are kept for replay

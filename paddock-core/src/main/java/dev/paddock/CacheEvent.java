@@ -10,7 +10,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that happened in the life of a key. The key may be personal data: mind where it goes.
+ * An event of a {@link Cache}, delivered to a {@link PaddockListener}. Keys may contain personal
+ * data, so take care when you log them.
  */
 public sealed interface CacheEvent {
 
@@ -21,11 +22,7 @@ public sealed interface CacheEvent {
    */
   String cache();
 
-  /**
-   * Returns the key in the store, prefix and cache name included.
-   *
-   * @return the key as text
-   */
+  /** Returns the full key in the store as text, including the prefix and the cache name. */
   String key();
 
   /**
@@ -46,28 +43,28 @@ public sealed interface CacheEvent {
   record NearHit(String cache, String key) implements CacheEvent {}
 
   /**
-   * A stored value was outdated by a barrier: one of its tags was invalidated, or the whole cache
-   * cleared, since its load began. It counted as a miss.
+   * A stored value counted as a miss because one of its tags was invalidated, or the cache was
+   * cleared, after its load began.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    */
   record Outdated(String cache, String key) implements CacheEvent {}
 
   /**
-   * All values with a tag, or all values of a cache, were invalidated by this process.
+   * This process invalidated a tag or cleared the cache.
    *
    * @param cache the name of the cache
-   * @param key the key in the store of the barrier that was raised
-   * @param tag the tag; null for all values
+   * @param key the key of the invalidation timestamp in the store
+   * @param tag the tag; null if the cache was cleared
    */
   record TagInvalidated(String cache, String key, @Nullable String tag) implements CacheEvent {}
 
   /**
-   * Nothing fresh enough was there.
+   * A read found no usable value. Many misses can share one load.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    */
   record Miss(String cache, String key) implements CacheEvent {}
 
@@ -81,105 +78,108 @@ public sealed interface CacheEvent {
   record StaleServed(String cache, String key, Duration age) implements CacheEvent {}
 
   /**
-   * What was stored could not be used: foreign or corrupt bytes, another schema version, or a
-   * payload that the codec refused. It counted as a miss.
+   * A stored value counted as a miss because it could not be decoded. It was corrupt or written by
+   * other software, had another schema version, or was rejected by the codec.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param reason what was wrong, without the contents
+   * @param key the full key in the store
+   * @param reason what was wrong; it never includes the stored data
    */
   record Unreadable(String cache, String key, String reason) implements CacheEvent {}
 
   /**
-   * This process was granted the lease of a key.
+   * This process was granted the lease to load a key.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param epoch the epoch
-   * @param seq the seq inside it; more than 1 means that an earlier holder did not fill
-   * @param degraded whether it is the one degraded load beside the holder
+   * @param key the full key in the store
+   * @param epoch identifies the period from the key's first grant to its next fill, put or
+   *     invalidation
+   * @param seq the number of this grant in the epoch; above 1 if an earlier holder stored no value
+   * @param degraded whether this is the extra load of {@link Otherwise#loadDegraded()}
    */
   record LeaseGranted(String cache, String key, long epoch, long seq, boolean degraded)
       implements CacheEvent {}
 
   /**
-   * Another process holds the lease.
+   * Another process holds the lease to load a key.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param left how long that lease lasts unless it is extended
+   * @param key the full key in the store
+   * @param left the time until that lease expires, unless it is renewed
    */
   record LeaseContended(String cache, String key, Duration left) implements CacheEvent {}
 
   /**
-   * The lease was extended.
+   * A fill lease was renewed.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    */
   record LeaseRenewed(String cache, String key) implements CacheEvent {}
 
   /**
-   * The lease was lost while the load ran.
+   * A fill lease was lost while its load was running.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param outcome what an extension was told; null if the lease ran out
+   * @param key the full key in the store
+   * @param outcome the store's reply to the renewal; null if the lease expired locally
    */
   record LeaseLost(String cache, String key, @Nullable ExtendOutcome outcome)
       implements CacheEvent {}
 
   /**
-   * This process is done with a lease: its load has ended, was given up, or took longer than {@code
-   * maxLoadTime}. Not for the degraded load, which has no lease of its own.
+   * This process stopped using a fill lease, because the load ended or was abandoned. Degraded
+   * loads have no lease and do not emit this event.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param leaseTime how long the lease lasted from each grant and extension
-   * @param held how long it was held, from the request for it
-   * @param margin how long it would have been valid yet; zero or less if it was not any more
+   * @param key the full key in the store
+   * @param leaseTime the duration of each grant and renewal
+   * @param held how long the lease was held, from when it was requested
+   * @param margin the validity that was left; zero or negative if the lease had expired
    */
   record LeaseEnded(String cache, String key, Duration leaseTime, Duration held, Duration margin)
       implements CacheEvent {}
 
   /**
-   * More than a tenth of the cache's last 50 leases were extended or ran out while their load ran.
-   * At most once in ten minutes.
+   * Fill leases are too short: more than a tenth of the cache's last 50 were renewed or expired
+   * during their load. Raise {@link CacheBuilder#leaseFloor} or a fixed {@link
+   * CacheBuilder#leaseTime}. It is emitted at most once in ten minutes.
    *
    * @param cache the name of the cache
-   * @param key the key of the last of them
-   * @param leaseTime how long that lease was
-   * @param part how many of them, as a part of all
+   * @param key the key of the most recent lease
+   * @param leaseTime the duration of that lease
+   * @param part the fraction of the leases that were too short
    */
   record LeaseTooShort(String cache, String key, Duration leaseTime, double part)
       implements CacheEvent {}
 
   /**
-   * Values are refreshed when more than half of their TTL is still to come: the mean of the cache's
-   * last 16 early refreshes. At most once in ten minutes.
+   * Values are refreshed too early: the cache's last 16 early refreshes left more than half of the
+   * TTL on average. Lower {@link CacheBuilder#earlyRefresh}. It is emitted at most once in ten
+   * minutes.
    *
    * @param cache the name of the cache
-   * @param key the key of the last of them
-   * @param gap how long before the expiry
+   * @param key the key of the most recent refresh
+   * @param gap the average time left until expiry
    * @param timeToLive the TTL of that key's value
    */
   record RefreshTooEarly(String cache, String key, Duration gap, Duration timeToLive)
       implements CacheEvent {}
 
   /**
-   * A load began.
+   * A load started.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param leased whether under a lease
+   * @param key the full key in the store
+   * @param leased whether it runs under a lease
    */
   record LoadStarted(String cache, String key, boolean leased) implements CacheEvent {}
 
   /**
-   * A load ended. Comes once for each {@link LoadStarted}.
+   * A load ended. It is emitted once for each {@link LoadStarted}.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    * @param duration how long it took
    * @param end how it ended
    */
@@ -188,38 +188,38 @@ public sealed interface CacheEvent {
 
   /** How a load ended. */
   enum LoadEnd {
-    /** With a value. */
+    /** The loader returned a value. */
     LOADED,
-    /** The source has no such value. */
+    /** The source has no value for the key. */
     ABSENT,
     /** The loader failed. */
     FAILED,
     /**
-     * The loading thread was interrupted, or all who could load had left: another caller takes
-     * over, if there is one.
+     * The loading thread was interrupted, or all callers left before the loader started. Another
+     * caller takes over if there is one.
      */
     INTERRUPTED,
     /**
-     * It went on past {@code maxLoadTime} or past the closing of the Paddock; nobody waits for it
-     * any more.
+     * The load exceeded {@code maxLoadTime}, or the {@link Paddock} was closed. The loader may
+     * still be running.
      */
     ABANDONED
   }
 
   /**
-   * A loaded value was offered to the store.
+   * An attempt to store a loaded value ended.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param outcome what became of it; null if that is unknown or the store could not be reached
+   * @param key the full key in the store
+   * @param outcome the store's reply; null if there was none
    */
   record FillEnded(String cache, String key, @Nullable FillOutcome outcome) implements CacheEvent {}
 
   /**
-   * A caller's wait for the load of another ended.
+   * A caller stopped waiting for another caller's load or for a load permit.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    * @param duration how long it waited
    * @param end how it ended
    */
@@ -228,22 +228,23 @@ public sealed interface CacheEvent {
 
   /** How a wait ended. */
   enum WaitEnd {
-    /** With an answer: a value, or the knowledge that there is none. */
+    /** The caller got a result, or went on to load or read the key itself. */
     ANSWERED,
-    /** With the failure of the load. */
+    /** The load failed or was rejected. */
     FAILED,
-    /** {@code maxWait} ran out. */
+    /** {@code maxWait} or a load timeout passed. */
     TIMED_OUT,
     /** The caller was interrupted or cancelled its future. */
     CANCELLED
   }
 
   /**
-   * A caller for whom waiting did not help got a stale value, or what its {@link Otherwise} says.
+   * A caller could not get a fresh value, and got a stale value or what its {@link Otherwise}
+   * specifies instead.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param how what it got
+   * @param key the full key in the store
+   * @param how what the caller got
    */
   record Degraded(String cache, String key, How how) implements CacheEvent {
     /** What the caller got. */
@@ -252,56 +253,57 @@ public sealed interface CacheEvent {
       FAILED,
       /** A fallback. */
       FALLBACK,
-      /** The right to the one degraded load. */
+      /** Permission to run the extra load of {@link Otherwise#loadDegraded()}. */
       LOAD,
-      /** A stale value, which was kept for this. */
+      /** A stale fallback value. */
       STALE
     }
   }
 
   /**
-   * A load was refused: as many run, and as many wait, as may. The caller got a stale value, what
-   * its {@link Otherwise} says, or a {@link TooManyLoadsException}.
+   * A load was rejected by a load limit, usually because its queue was full. Its callers got a
+   * stale value, their fallback or a {@link TooManyLoadsException}.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    */
   record LoadRefused(String cache, String key) implements CacheEvent {}
 
   /**
-   * A value was returned that this process had loaded a moment before, while the store could not
-   * take it.
+   * A caller got a value that this process loaded and kept locally during a store outage. See
+   * {@link CacheBuilder#outageTimeToLive}.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    */
   record OutageServed(String cache, String key) implements CacheEvent {}
 
   /**
-   * The store has stopped answering, so callers do not wait for it any more; or it answers again.
+   * The circuit breaker of a shard opened or closed. It opens after repeated timeouts, and reads
+   * skip that shard until it responds again.
    *
-   * @param cache the name of the cache whose command showed it
-   * @param key the key in the store of that command
-   * @param open true when callers stop waiting, false when it answers again
+   * @param cache the name of the cache whose command caused the change
+   * @param key the key of that command
+   * @param open true if the circuit breaker opened, false if it closed
    */
   record BreakerChanged(String cache, String key, boolean open) implements CacheEvent {}
 
   /**
-   * A value was loaded that may not be stored, because the key is being invalidated faster than
-   * loads end, was invalidated a moment ago, or the value is too large.
+   * A loaded value is returned but not stored. The key was invalidated recently or repeatedly, the
+   * store could not grant a lease, or the value is too large.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param reason why
+   * @param key the full key in the store
+   * @param reason why the value is not stored
    */
   record NotStored(String cache, String key, String reason) implements CacheEvent {}
 
   /**
-   * A key was invalidated, or made stale, by this process.
+   * This process invalidated or expired a key.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param hard true if it was removed, false if it was made stale
+   * @param key the full key in the store
+   * @param hard true if the value was removed, false if it was marked as stale
    */
   record Invalidated(String cache, String key, boolean hard) implements CacheEvent {}
 
@@ -341,12 +343,12 @@ public sealed interface CacheEvent {
   record MarkerLost(String cache, String key) implements CacheEvent {}
 
   /**
-   * The store failed or did not answer in time.
+   * A store operation failed, timed out or was skipped by the circuit breaker.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
-   * @param operation which operation
-   * @param error what happened
+   * @param key the full key in the store
+   * @param operation the name of the operation, such as {@code GET}
+   * @param error the failure
    */
   record StoreFailed(String cache, String key, String operation, StoreException error)
       implements CacheEvent {}

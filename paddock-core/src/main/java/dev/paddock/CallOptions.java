@@ -12,9 +12,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options of one call. They start from the cache's own, see {@link Cache#options()}; each method
- * returns a copy with one thing changed. Immutable and thread-safe: make them once and use them
- * often.
+ * Options that override a cache's settings for one call. Derive them from {@link Cache#options()}.
+ *
+ * <pre>{@code
+ * CallOptions<Long, String> urgent = titles.options().maxWait(Duration.ofMillis(200));
+ * String title = titles.get(42L, id -> database.findTitle(id), urgent);
+ * }</pre>
+ *
+ * <p>Instances are immutable and thread-safe. Each setter returns a modified copy, so you can
+ * create options once and reuse them.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -28,14 +34,7 @@ public final class CallOptions<K, V> {
   private final boolean bypassed;
   private final List<String> tags;
 
-  /**
-   * Returns the options that a cache's calls have unless told otherwise.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param configuration the cache's settings
-   * @return its defaults
-   */
+  /** Returns the default call options of a cache with the given settings. */
   public static <K, V> CallOptions<K, V> of(CacheConfiguration<K, V> configuration) {
     return new CallOptions<>(
         configuration.maxWait(),
@@ -65,9 +64,9 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Sets how long this call waits for the load of another.
+   * Sets how long the call waits for another caller's load. See {@link CacheBuilder#maxWait}.
    *
-   * @param duration 0 (not at all) to 1 day
+   * @param duration 0 (no waiting) to 1 day
    * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
@@ -83,9 +82,8 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Sets what this call gets when waiting did not help.
+   * Sets what the call gets when no value arrives in time.
    *
-   * @param choice the choice
    * @return a copy
    */
   public CallOptions<K, V> otherwise(Otherwise<K, V> choice) {
@@ -100,7 +98,7 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Accepts a stale value.
+   * Accepts a stale value, even if the cache was built with {@link CacheBuilder#alwaysFresh}.
    *
    * @return a copy
    */
@@ -109,7 +107,8 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Accepts fresh values only, and none from the near cache.
+   * Accepts only a fresh value. The call also skips the near cache and values kept locally during
+   * an outage.
    *
    * @return a copy
    */
@@ -118,7 +117,9 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Sets the soft TTL of the value that this call stores, if it stores one.
+   * Sets the TTL of the value that the call stores. A TTL set through {@link
+   * LoadContext#timeToLive} takes precedence, and a loader's null result keeps the cache's {@link
+   * CacheBuilder#negativeTimeToLive}.
    *
    * @param duration 1 ms to 10 years
    * @return a copy
@@ -136,8 +137,8 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Says that this key is probably not cached: the first read is left out, which saves one round
-   * trip on a miss and costs a script call on a hit.
+   * Skips the initial read, for a key that is probably not cached. This saves one round trip on a
+   * miss, but a hit then costs a script call instead of a plain read.
    *
    * @return a copy
    */
@@ -146,7 +147,7 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Goes straight to the loader: nothing is read or stored.
+   * Runs the loader without reading from the cache or storing the result.
    *
    * @return a copy
    */
@@ -156,9 +157,11 @@ public final class CallOptions<K, V> {
   }
 
   /**
-   * Gives the value that this call stores tags, besides those that its loader sets.
+   * Sets tags for the value that the call stores, in addition to those that its loader sets. The
+   * cache must be built with {@link CacheBuilder#tagLag}.
    *
-   * @param names up to 16, each 1 to 255 bytes of UTF-8; they take the place of any set before
+   * @param names up to 16 tags of 1 to 255 bytes of UTF-8 each, which replace any tags already in
+   *     these options
    * @return a copy
    * @throws IllegalArgumentException if a tag is empty or too long, or there are too many
    */
@@ -173,65 +176,37 @@ public final class CallOptions<K, V> {
         Limits.tags(List.of(), names));
   }
 
-  /**
-   * Returns how long the call waits for the load of another.
-   *
-   * @return the duration
-   */
+  /** Returns how long the call waits for another caller's load. */
   public Duration maxWait() {
     return maxWait;
   }
 
-  /**
-   * Returns what the call gets when waiting did not help.
-   *
-   * @return the choice
-   */
+  /** Returns what the call gets when no value arrives in time. */
   public Otherwise<K, V> otherwise() {
     return otherwise;
   }
 
-  /**
-   * Tells whether a stale value will do.
-   *
-   * @return true if so
-   */
+  /** Returns whether the call accepts a stale value. */
   public boolean isStaleAllowed() {
     return staleAllowed;
   }
 
-  /**
-   * Returns the soft TTL of the value that this call stores.
-   *
-   * @return the duration; null for the cache's own
-   */
+  /** Returns the TTL of the value that the call stores, or null to use the cache's TTL. */
   public @Nullable Duration timeToLive() {
     return timeToLive;
   }
 
-  /**
-   * Tells whether the first read is left out.
-   *
-   * @return true if so
-   */
+  /** Returns whether the call skips the initial read. */
   public boolean isMissExpected() {
     return missExpected;
   }
 
-  /**
-   * Tells whether the call goes straight to its loader.
-   *
-   * @return true if so
-   */
+  /** Returns whether the call bypasses the cache. */
   public boolean isBypassed() {
     return bypassed;
   }
 
-  /**
-   * Returns the tags of the value that this call stores.
-   *
-   * @return unmodifiable; empty for none
-   */
+  /** Returns the tags of the value that the call stores, as an unmodifiable list. */
   public List<String> tags() {
     return tags;
   }

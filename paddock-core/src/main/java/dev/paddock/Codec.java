@@ -5,10 +5,11 @@
 package dev.paddock;
 
 /**
- * Turns values into bytes and back.
+ * Serializes cache values to bytes and back. {@link Codecs} has codecs for text and bytes, and
+ * {@code paddock-jackson} has one for JSON.
  *
- * <p>A codec must be thread-safe and must not keep what it is given. It never sees null: that a
- * value is absent is said beside the payload, so an empty payload is a value like any other.
+ * <p>A codec must be thread-safe and must not keep references to its arguments. It never receives
+ * null, because Paddock stores negative entries itself. An empty payload is an ordinary value.
  *
  * @param <V> the type of the values
  */
@@ -17,25 +18,25 @@ public interface Codec<V> {
   /**
    * Encodes a value.
    *
-   * @param value the value
-   * @return its bytes, possibly none, which the codec must not change afterwards
+   * @return the payload, which may be empty; the codec must not modify it afterwards
    * @throws CodecException if the value can't be encoded
    */
   byte[] encode(V value);
 
   /**
-   * Decodes a payload that {@link #encode} made at this {@link #schemaVersion()}.
+   * Decodes a payload that {@link #encode} produced with the same {@link #schemaVersion()}.
    *
-   * @param payload the bytes; the codec must not change them
-   * @return the value
-   * @throws RuntimeException of any kind if it can't be decoded; the payload then counts as missing
-   *     and is replaced
+   * @param payload the bytes, which the codec must not modify
+   * @return the value, never null
+   * @throws RuntimeException if the payload cannot be decoded; it then counts as a miss, and the
+   *     next load replaces it
    */
   V decode(byte[] payload);
 
   /**
-   * Returns the version of the encoded type. A stored value of another version counts as missing,
-   * so a rolling deployment that raises it neither misreads values nor crashes.
+   * Returns the version of the encoded format. A stored value with another version counts as a
+   * miss. Increase it when the format changes, so that old and new processes never misread each
+   * other's values during a rolling deployment.
    *
    * @return 0 to 999,999,999; 0 by default
    */

@@ -7,18 +7,19 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value could not be encoded, or a payload not decoded.
+ * Thrown when a value cannot be encoded or decoded.
  *
- * <p>A payload that can't be decoded counts as a miss and an event; only encoding reaches a caller.
+ * <p>{@link Cache#put} throws it directly, and {@code get} wraps it in a {@link
+ * LoadFailedException}. Decoding failures do not reach callers: they count as a miss and emit
+ * {@link CacheEvent.Unreadable}.
  */
 public class CodecException extends PaddockException {
   private static final long serialVersionUID = 1;
 
   /**
-   * Makes an exception.
+   * Creates an exception.
    *
-   * @param message which type, and what to do; never the value itself
-   * @param cause why, or null
+   * @param message must not contain the value, which may be sensitive
    */
   public CodecException(String message, @Nullable Throwable cause) {
     super(message, cause);

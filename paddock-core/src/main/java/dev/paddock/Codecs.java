@@ -6,7 +6,7 @@ package dev.paddock;
 
 import java.nio.charset.CharacterCodingException;
 
-/** Codecs that need no library. JSON is in {@code paddock-jackson}. */
+/** Codecs for text and bytes. For JSON, use {@code paddock-jackson} or {@code paddock-jackson2}. */
 public final class Codecs {
   private static final Codec<String> STRING = new Utf8Codec();
   private static final Codec<byte[]> BYTES = new BytesCodec();
@@ -14,20 +14,14 @@ public final class Codecs {
   private Codecs() {}
 
   /**
-   * Returns the codec for text, as UTF-8. Text with an unpaired surrogate is refused, and so are
-   * bytes that are not UTF-8: nothing is replaced silently.
-   *
-   * @return the codec
+   * Returns a codec that stores text as UTF-8. It rejects unpaired surrogates and malformed bytes
+   * instead of replacing them.
    */
   public static Codec<String> string() {
     return STRING;
   }
 
-  /**
-   * Returns the codec for bytes, stored as they are. Arrays are copied in both directions.
-   *
-   * @return the codec
-   */
+  /** Returns a codec that stores byte arrays unchanged. It copies the array in both directions. */
   public static Codec<byte[]> bytes() {
     return BYTES;
   }

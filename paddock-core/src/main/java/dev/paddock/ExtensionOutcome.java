@@ -4,12 +4,12 @@
  */
 package dev.paddock;
 
-/** What became of {@link Lease#extend()}. */
+/** The result of {@link Lease#extend()}. */
 public enum ExtensionOutcome {
-  /** The lease lasts its full length again. */
+  /** The lease was extended. */
   EXTENDED,
-  /** Refused: the lease is over. */
+  /** The lease was not extended because it has already ended. */
   LOST,
-  /** The store did not answer in time; the lease lasts as long as before, or longer. */
+  /** The store failed or timed out. The lease remains valid for the time already granted. */
   UNKNOWN
 }

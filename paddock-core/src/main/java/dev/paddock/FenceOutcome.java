@@ -5,8 +5,9 @@
 package dev.paddock;
 
 /**
- * What a resource says to a write that carries a fencing token. It accepts a token greater than the
- * last one that it accepted, and the same one again from the same lease.
+ * The result of a write that carries a {@linkplain Lease#fencingToken() fencing token}. A resource
+ * accepts a token that is greater than the last one it accepted, or the same token from the same
+ * lease.
  */
 public sealed interface FenceOutcome {
 
@@ -17,27 +18,23 @@ public sealed interface FenceOutcome {
    */
   long token();
 
-  /**
-   * Tells whether the write has happened.
-   *
-   * @return true if so
-   */
+  /** Returns whether the write was accepted. */
   default boolean accepted() {
     return this instanceof Accepted;
   }
 
   /**
-   * The write has happened.
+   * The write was accepted.
    *
-   * @param token the token that it carried, now the last one accepted
+   * @param token the token of the write, which is now the last accepted token
    */
   record Accepted(long token) implements FenceOutcome {}
 
   /**
-   * The write has not happened: a later holder has written before, or one with the same token from
-   * another lease.
+   * The write was rejected, because the resource has already accepted a greater token, or the same
+   * token from another lease.
    *
-   * @param token the token that it carried
+   * @param token the token of the write
    * @param lastToken the last token accepted
    */
   record Rejected(long token, long lastToken) implements FenceOutcome {}

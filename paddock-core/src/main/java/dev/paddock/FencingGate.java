@@ -10,20 +10,26 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Compares fencing tokens in memory, for resources that live in one process: a file that one
- * process writes, a device, a test.
+ * Protects an in-process resource, such as a file or a device, from holders of old leases by
+ * comparing fencing tokens in memory.
  *
- * <p>Guaranteed: writes to one resource happen one after the other, and none happens whose token is
- * smaller than one that was accepted before, or equal but from another lease. Not guaranteed:
- * anything after a restart, which forgets all tokens, or between two gates.
+ * <pre>{@code
+ * FencingGate gate = new FencingGate(); // shared by all writers
  *
- * <p>Thread-safe. The write runs on the calling thread, and others for the same resource wait
- * meanwhile. A resource takes a little memory for as long as the gate lives.
+ * FenceOutcome outcome = gate.pass("report", lease, () -> Files.writeString(path, text));
+ * }</pre>
+ *
+ * <p>A write is rejected if its token is smaller than the last accepted one, or equal but from
+ * another lease. Tokens are not shared between gates and are lost on restart. For a database, use
+ * {@code FencedRow} or {@code FenceTable} from {@code paddock-jdbc}.
+ *
+ * <p>This class is thread-safe. Writes to one resource run one at a time, each on its calling
+ * thread. The gate keeps a small entry for each resource and never removes it.
  */
 public final class FencingGate {
   private final ConcurrentHashMap<String, Fence> fences = new ConcurrentHashMap<>();
 
-  /** Makes a gate that has accepted nothing yet. */
+  /** Creates a gate that has not accepted any token yet. */
   public FencingGate() {}
 
   private static final class Fence {
@@ -36,21 +42,19 @@ public final class FencingGate {
   @FunctionalInterface
   public interface Write<X extends Exception> {
     /**
-     * Writes.
+     * Performs the write.
      *
-     * @throws X if that fails
+     * @throws X if the write fails
      */
     void run() throws X;
   }
 
   /**
-   * Writes if the lease's token is good enough.
+   * Runs a write unless the lease's token has been superseded.
    *
-   * @param <X> what the write may throw
-   * @param resource what is written to
-   * @param lease whose token counts; whether it is still valid does not
-   * @param write the write; the token counts as accepted also if it fails
-   * @return whether it happened
+   * @param resource the name of the protected resource
+   * @param lease supplies the token; its validity is not checked
+   * @param write the write; the token counts as accepted even if it throws
    * @throws X if the write fails
    */
   public <X extends Exception> FenceOutcome pass(String resource, Lease lease, Write<X> write)
@@ -59,14 +63,12 @@ public final class FencingGate {
   }
 
   /**
-   * Writes if the token is good enough.
+   * Like {@link #pass(String, Lease, Write)}, for a token that was received without its lease.
    *
-   * @param <X> what the write may throw
-   * @param resource what is written to
-   * @param token the token; at least 1
-   * @param uniqueId of the lease that has the token
-   * @param write the write; the token counts as accepted also if it fails
-   * @return whether it happened
+   * @param resource the name of the protected resource
+   * @param token the {@linkplain Lease#fencingToken() fencing token}; at least 1
+   * @param uniqueId the {@linkplain Lease#uniqueId() unique ID} of the token's lease
+   * @param write the write; the token counts as accepted even if it throws
    * @throws X if the write fails
    * @throws IllegalArgumentException if the token is less than 1
    */
@@ -92,11 +94,13 @@ public final class FencingGate {
   }
 
   /**
-   * Refuses all tokens up to this one from now on. When changing the lease store, pass {@link
-   * dev.paddock.LeaseLock#tokenFloor} of the new token epoch to reject holders from the old store.
+   * Rejects all tokens up to and including this one from now on. When you change the lock store,
+   * pass the {@link LeaseLock#tokenFloor} of the new token epoch to reject holders from the old
+   * store.
    *
-   * @param resource what is written to
-   * @param floor the greatest token that is refused; at least 1. Never lowers what is refused
+   * @param resource the name of the protected resource
+   * @param floor the greatest token to reject; at least 1. It has no effect if it is below the last
+   *     accepted token or an earlier floor.
    * @throws IllegalArgumentException if it is less than 1
    */
   public void raiseFloor(String resource, long floor) {

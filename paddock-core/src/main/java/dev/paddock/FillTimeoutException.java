@@ -7,8 +7,9 @@ package dev.paddock;
 import java.time.Duration;
 
 /**
- * Another caller or process was loading the value and did not finish in time: {@code maxWait} ran
- * out for a waiter, or {@code maxLoadTime} for a load.
+ * Thrown when a value was not loaded in time and the caller has no stale value or fallback. The
+ * limit was {@link CacheBuilder#maxWait}, {@link CacheBuilder#hardLoadTimeout} or {@link
+ * CacheBuilder#maxLoadTime}; the message says which. The load may still finish and store its value.
  */
 public class FillTimeoutException extends PaddockException {
   private static final long serialVersionUID = 1;
@@ -16,22 +17,15 @@ public class FillTimeoutException extends PaddockException {
   /** When to try again. */
   private final Duration retryAfter;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message which key, how long it took, and what to do
-   * @param retryAfter when trying again makes sense
-   */
+  /** Creates an exception with a suggested delay before retrying. */
   public FillTimeoutException(String message, Duration retryAfter) {
     super(message, null);
     this.retryAfter = retryAfter;
   }
 
   /**
-   * Returns how long to wait before trying again makes sense, for a {@code Retry-After} header for
-   * example.
-   *
-   * @return a duration that is not negative
+   * Returns a suggested delay before retrying, for example for a {@code Retry-After} header. It is
+   * never negative.
    */
   public Duration retryAfter() {
     return retryAfter;

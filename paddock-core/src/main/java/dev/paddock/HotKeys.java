@@ -14,20 +14,18 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
 /**
- * A listener that knows which keys are loaded, waited for and contended most, in this process since
- * it was made or {@link #reset()}:
+ * A listener that finds hot keys: those that this process loads, waits for or contends for most.
  *
  * <pre>{@code
  * HotKeys hotKeys = HotKeys.create();
- * Paddock paddock = Paddock.newBuilder().store(uri).listener(hotKeys).build();
- * ...
+ * Paddock paddock = Paddock.newBuilder().store("redis://localhost:6379").listener(hotKeys).build();
+ * // Later:
  * hotKeys.mostLoaded(10).forEach(System.out::println);
  * }</pre>
  *
- * <p>It follows a bounded number of keys. If there are more, it keeps those that occur often and
- * lets go of the others (W-TinyLFU, by Caffeine), so counts of keys at the edge may have begun
- * late; those of hot keys are exact unless they were cold for long. Hits are not counted: they are
- * too many to look at each. Keys may be personal data. Thread-safe.
+ * <p>It tracks a bounded number of keys and evicts infrequent ones, so the counts of a key that was
+ * evicted start again from zero. Hits are not counted. Keys may contain personal data. This class
+ * is thread-safe.
  */
 public final class HotKeys implements PaddockListener {
   private static final int USUAL_TRACKED = 10_000;
@@ -43,15 +41,15 @@ public final class HotKeys implements PaddockListener {
   }
 
   /**
-   * What happened to one key.
+   * The statistics of one key.
    *
    * @param cache the name of the cache
-   * @param key the key in the store
+   * @param key the full key in the store
    * @param loads how many of its loads ended in this process
-   * @param loadTime how long these took together
-   * @param waits how many waits of callers for it ended
-   * @param waitTime how long these took together
-   * @param contentions how often another process had its lease
+   * @param loadTime the total duration of those loads
+   * @param waits how many times a caller waited for it
+   * @param waitTime the total duration of those waits
+   * @param contentions how often another process held its lease
    */
   public record HotKey(
       String cache,
@@ -68,21 +66,16 @@ public final class HotKeys implements PaddockListener {
     counts = Caffeine.newBuilder().maximumSize(tracked).executor(Runnable::run).build();
   }
 
-  /**
-   * Makes a listener that follows 10,000 keys at most.
-   *
-   * @return the listener
-   */
+  /** Creates a listener that tracks up to 10,000 keys. */
   public static HotKeys create() {
     return create(USUAL_TRACKED);
   }
 
   /**
-   * Makes a listener.
+   * Creates a listener that tracks up to the given number of keys.
    *
-   * @param trackedKeys how many keys it follows at most; a few hundred bytes each. Several times as
-   *     many as are asked for
-   * @return the listener
+   * @param trackedKeys several times the number of keys that you want to list; each takes a few
+   *     hundred bytes
    * @throws IllegalArgumentException if it is less than 1
    */
   public static HotKeys create(int trackedKeys) {
@@ -109,10 +102,9 @@ public final class HotKeys implements PaddockListener {
   }
 
   /**
-   * Returns the keys with the most loads.
+   * Returns the keys with the most loads, in descending order. Keys without loads are omitted.
    *
-   * @param most how many keys at most; at least 1
-   * @return the keys, the most loaded first; none without a load
+   * @param most the maximum number of keys to return
    * @throws IllegalArgumentException if {@code most} is less than 1
    */
   public List<HotKey> mostLoaded(int most) {
@@ -120,10 +112,10 @@ public final class HotKeys implements PaddockListener {
   }
 
   /**
-   * Returns the keys for which callers have waited the longest time together.
+   * Returns the keys with the longest total wait time, in descending order. Keys without waits are
+   * omitted.
    *
-   * @param most how many keys at most; at least 1
-   * @return the keys, the most waited for first; none without a wait
+   * @param most the maximum number of keys to return
    * @throws IllegalArgumentException if {@code most} is less than 1
    */
   public List<HotKey> mostWaitedFor(int most) {
@@ -131,10 +123,10 @@ public final class HotKeys implements PaddockListener {
   }
 
   /**
-   * Returns the keys whose lease another process had most often when this one asked.
+   * Returns the keys whose lease was most often held by another process, in descending order. Keys
+   * without contention are omitted.
    *
-   * @param most how many keys at most; at least 1
-   * @return the keys, the most contended first; none without a contention
+   * @param most the maximum number of keys to return
    * @throws IllegalArgumentException if {@code most} is less than 1
    */
   public List<HotKey> mostContended(int most) {
@@ -164,7 +156,7 @@ public final class HotKeys implements PaddockListener {
         .toList();
   }
 
-  /** Forgets everything and counts anew. */
+  /** Discards all statistics. */
   public void reset() {
     counts.invalidateAll();
   }

@@ -5,23 +5,26 @@
 package dev.paddock;
 
 /**
- * Turns a cache's keys into bytes. Different keys must give different bytes, the same key the same
- * bytes in every process and version of the application.
+ * Converts cache keys to bytes. The default, {@link KeyFormats#standard()}, supports text,
+ * integers, booleans, UUIDs, enums and byte arrays. For other types, pass a format to {@link
+ * CacheBuilder#keyFormat}:
  *
- * <p>{@link KeyFormats#standard()} covers text, numbers, UUIDs, enums and bytes. For any other type
- * give the cache a format of its own: {@code KeyFormat<Route> f = r -> KeyFormats.utf8(r.from() +
- * "/" + r.to())}.
+ * <pre>{@code
+ * KeyFormat<Seat> format = seat -> KeyFormats.utf8(seat.row() + "/" + seat.number());
+ * }</pre>
+ *
+ * <p>Different keys must produce different bytes. Equal keys must produce the same bytes in every
+ * process and every version of the application.
  *
  * @param <K> the type of the keys
  */
 @FunctionalInterface
 public interface KeyFormat<K> {
   /**
-   * Turns a key into bytes.
+   * Converts a key to bytes.
    *
-   * @param key the key
-   * @return its bytes, at most {@link KeyFormats#MAX_BYTES}; none is a valid key
-   * @throws IllegalArgumentException if there is no safe form
+   * @return at most {@link #maxBytes()} bytes; an empty array is a valid key
+   * @throws IllegalArgumentException if the key cannot be converted
    */
   byte[] format(K key);
 

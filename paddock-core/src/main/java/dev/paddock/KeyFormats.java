@@ -9,7 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.charset.CharacterCodingException;
 import java.util.UUID;
 
-/** The documented rule for keys, and parts to make others of. */
+/** The default {@link KeyFormat}, and a helper for writing your own. */
 public final class KeyFormats {
   /** The longest key, in bytes: 64 KiB. */
   public static final int MAX_BYTES = 64 * 1024;
@@ -17,20 +17,17 @@ public final class KeyFormats {
   private KeyFormats() {}
 
   /**
-   * Returns the standard rule:
+   * Returns the default format, which converts keys as follows:
    *
    * <ul>
-   *   <li>text ({@link CharSequence}) and {@link Character}: UTF-8; text that is no valid UTF-16 is
-   *       refused;
+   *   <li>{@link CharSequence} and {@link Character} are encoded as UTF-8. Unpaired surrogates are
+   *       rejected.
    *   <li>{@link Long}, {@link Integer}, {@link Short}, {@link Byte}, {@link java.math.BigInteger},
-   *       {@link Boolean}, {@link UUID}: as {@code toString()};
-   *   <li>an enum: its {@code name()};
-   *   <li>{@code byte[]}: as it is;
-   *   <li>anything else is refused, because its {@code toString()} may differ between processes.
+   *       {@link Boolean} and {@link UUID} use {@code toString()}.
+   *   <li>Enums use {@code name()}.
+   *   <li>{@code byte[]} is used unchanged.
+   *   <li>Any other type is rejected, because its {@code toString()} may differ between processes.
    * </ul>
-   *
-   * @param <K> the type of the keys
-   * @return the format
    */
   public static <K> KeyFormat<K> standard() {
     return KeyFormats::standard;

@@ -7,7 +7,8 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a value from the source of truth.
+ * Reads the value of a key from the source, such as a database, when the cache does not have it. To
+ * set a TTL or tags per value, use a {@link Loader} instead.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -15,10 +16,11 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface KeyLoader<K, V> {
   /**
-   * Loads the value of a key. It must read committed data no older than its own start.
+   * Loads the value of a key. It must read committed data that is no older than the start of this
+   * call, and must be safe to run twice.
    *
-   * @param key the key
-   * @return the value; null says that there is none, which is cached as a negative entry
+   * @return the value, or null if the source has none; null is cached for {@link
+   *     CacheBuilder#negativeTimeToLive}
    * @throws Exception if the load failed; callers get it as the cause of a {@link
    *     LoadFailedException}
    */

@@ -9,77 +9,76 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The time-bounded right to do something, from {@link LeaseLock}.
+ * A distributed lock that is held for a limited time. Acquire one from a {@link LeaseLock}, and
+ * close it to release it.
  *
- * <p>A lease can be lost while its holder still runs: it ran out during a pause, the store failed
- * over, or somebody deleted it. {@link #isValid()} tells by the clock, {@link #onLost} is told
- * before the validity ends, but neither can stop a write that is on its way. Where a second holder
- * would do damage, hand {@link #fencingToken()} to the resource and let it refuse what comes with a
- * smaller one.
+ * <pre>{@code
+ * Optional<Lease> acquired = lock.tryAcquire("reindex", options);
+ * if (acquired.isPresent()) {
+ *   try (Lease lease = acquired.get()) {
+ *     while (lease.isValid() && indexer.hasNext()) {
+ *       indexer.writeNext(lease.fencingToken());
+ *     }
+ *   }
+ * }
+ * }</pre>
  *
- * <p>Thread-safe, and bound to no thread: any may extend or close it. {@link #close()} and {@link
- * #release()} are idempotent; nothing is renewed after either. Losing a lease never makes a method
- * throw.
+ * <p>A lease can be lost while its holder is still running: it may expire during a pause, or the
+ * store may lose it in a failover. {@link #isValid()} and {@link #onLost} report this, but neither
+ * can stop a write that has already been sent. If a second holder would do damage, pass the {@link
+ * #fencingToken()} with every write, and have the resource reject tokens smaller than the last one
+ * it accepted. Losing a lease never makes a method throw.
  *
- * <p>When the store is slow or gone, the lease stays valid as long as it was granted for, and is
- * then over; each method returns within the store's time-out. Validity is counted from before the
- * request was sent, by the monotonic clock and by the wall clock, whichever says that more time has
- * passed.
+ * <p>If the store is slow or down, the lease stays valid for the time already granted, and each
+ * method returns within the store's timeout. Validity counts from before the request was sent, on
+ * both the monotonic clock and the wall clock, and ends as soon as either has run out.
+ *
+ * <p>A lease is thread-safe, and any thread may extend or release it. Releasing is idempotent and
+ * stops renewal.
  */
 public interface Lease extends AutoCloseable {
 
-  /**
-   * Returns the name of the lease.
-   *
-   * @return the name it was acquired by
-   */
+  /** Returns the name of the lock. */
   String name();
 
   /**
-   * Returns a number that grows from one holder of this name to the next. It never changes for this
-   * lease. Tokens of different stores can't be compared with each other.
-   *
-   * @return the fencing token, more than 0
+   * Returns the fencing token: a positive number that grows from one holder of this lock to the
+   * next. It stays the same when the lease is extended. Tokens from different stores are comparable
+   * only if the stores have different {@linkplain LeaseLock.Builder#tokenEpoch token epochs}.
    */
   long fencingToken();
 
   /**
-   * Returns what tells this lease from every other: for resources that can only compare and set,
-   * and for logs.
-   *
-   * @return 32 hexadecimal digits, random
+   * Returns a random ID of 32 hexadecimal digits that identifies this lease. Use it in logs, or
+   * with resources that support only compare-and-set.
    */
   String uniqueId();
 
   /**
-   * Tells whether the lease is surely still this holder's, by the clock alone: no round trip.
+   * Returns whether the lease is still valid as far as this process knows. It checks the local
+   * clocks and sends no command, so it does not see a loss that the store has not reported yet.
    *
-   * @return false once the validity has ended, the store has said that the lease is lost, or it was
-   *     closed; it never becomes true again
+   * @return false once the lease has expired, was reported lost by the store or was released, or
+   *     its {@link LeaseLock} was closed; it never becomes true again
    */
   boolean isValid();
 
   /**
-   * Returns how long the lease is valid unless it is extended or lost.
-   *
-   * @return zero if it is not valid
+   * Returns how long the lease remains valid without another extension, or zero if it is no longer
+   * valid.
    */
   Duration remaining();
 
   /**
-   * Extends the lease to its full length from now. Needed only by who has not asked for renewal.
+   * Extends the lease to its full lease time from now. You do not need this with automatic
+   * {@linkplain LeaseOptions#renewFor renewal}.
    *
-   * @return what became of it
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits; the extension
-   *     may happen all the same
+   * @throws PaddockInterruptedException if the thread is interrupted; the extension may still
+   *     happen
    */
   ExtensionOutcome extend();
 
-  /**
-   * As {@link #extend()}, without blocking.
-   *
-   * @return what became of it; never completes exceptionally
-   */
+  /** Like {@link #extend()}, but does not block. The future never completes exceptionally. */
   CompletableFuture<ExtensionOutcome> extendAsync();
 
   /**
@@ -98,7 +97,7 @@ public interface Lease extends AutoCloseable {
   }
 
   /**
-   * As {@link #extend(Duration)}, without blocking.
+   * Like {@link #extend(Duration)}, but does not block.
    *
    * @param duration 1 ms to 365 days
    * @return the outcome; never completes exceptionally
@@ -109,8 +108,9 @@ public interface Lease extends AutoCloseable {
   }
 
   /**
-   * Ends the lease for this holder now, but keeps others out for a while longer. See {@link
-   * LeaseOptions#holdAtLeast(Duration)}, which still applies. Has no effect on a released lease.
+   * Ends the lease for this holder now, but keeps others from acquiring it until the delay has
+   * passed. A longer {@link LeaseOptions#holdAtLeast(Duration)} still applies. It has no effect on
+   * a released lease.
    *
    * @param delay 0 to 365 days
    * @return how the lease ended; completes when the store responds, not after the delay
@@ -130,37 +130,30 @@ public interface Lease extends AutoCloseable {
   }
 
   /**
-   * Runs a callback when the lease is lost: before its validity ends, unless the process itself was
-   * stopped, and by a tenth of the lease, 100 ms at most. At once if it is lost already; never
-   * after it was closed. Several may be set; each runs at most once, on the executor.
+   * Registers a callback that runs on the executor when the lease is lost. If the lease is about to
+   * expire, the callback is triggered early by a tenth of the lease time, up to 100 ms, so that the
+   * work can stop in time. A pause of this process can delay it.
    *
-   * @param callback what to run
+   * <p>The callback runs immediately if the lease is already lost, and is not triggered once the
+   * lease has been released. You can register several callbacks, and each runs at most once.
    */
   void onLost(Runnable callback);
 
   /**
-   * Gives the lease back. Waits for the store's answer, also when the thread is interrupted, whose
-   * flag is kept, but no longer than the store's time-out.
+   * Releases the lease and waits for the store's reply, up to the store's timeout. An interrupt
+   * does not end the wait, and the thread's interrupt status is preserved.
    *
-   * @return how the lease ended; the same each time
+   * @return how the lease ended; repeated calls return the same outcome
    */
   LeaseOutcome release();
 
-  /**
-   * As {@link #release()}, without blocking.
-   *
-   * @return how the lease ended; never completes exceptionally
-   */
+  /** Like {@link #release()}, but does not block. The future never completes exceptionally. */
   CompletableFuture<LeaseOutcome> releaseAsync();
 
-  /**
-   * Tells how the lease ended.
-   *
-   * @return empty while it has neither ended here nor been lost
-   */
+  /** Returns how the lease ended, or empty while it is valid or its release is in progress. */
   Optional<LeaseOutcome> outcome();
 
-  /** As {@link #release()}: for try-with-resources. Never throws. */
+  /** Releases the lease like {@link #release()}, for use in try-with-resources. It never throws. */
   @Override
   void close();
 }

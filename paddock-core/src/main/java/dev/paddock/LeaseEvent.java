@@ -7,91 +7,87 @@ package dev.paddock;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Something that happened to a lease of {@link LeaseLock}. */
+/** An event of a {@link LeaseLock}, delivered to a {@link LeaseListener}. */
 public sealed interface LeaseEvent {
 
-  /**
-   * Returns the name of the lease.
-   *
-   * @return the name
-   */
+  /** Returns the name of the lock. */
   String name();
 
   /**
    * A lease was acquired.
    *
-   * @param name the lease
+   * @param name the name of the lock
    * @param token its fencing token
-   * @param waited how long the caller waited, the request included
+   * @param waited how long the caller waited, including the request
    */
   record Acquired(String name, long token, Duration waited) implements LeaseEvent {}
 
   /**
-   * A caller went away without the lease, because another held it.
+   * A caller did not get the lease because someone else held it.
    *
-   * @param name the lease
-   * @param waited how long the caller waited, the request included
+   * @param name the name of the lock
+   * @param waited how long the caller waited, including the request
    */
   record Refused(String name, Duration waited) implements LeaseEvent {}
 
   /**
    * A lease was extended, by renewal or by its holder.
    *
-   * @param name the lease
+   * @param name the name of the lock
    * @param token its fencing token
    */
   record Extended(String name, long token) implements LeaseEvent {}
 
   /**
-   * A lease was lost while its holder still had it.
+   * A lease was lost before its holder released it.
    *
-   * @param name the lease
+   * @param name the name of the lock
    * @param token its fencing token
-   * @param reason how
+   * @param reason why it was lost
    */
   record Lost(String name, long token, LossReason reason) implements LeaseEvent {}
 
-  /** How a lease was lost. */
+  /** Why a lease was lost. */
   enum LossReason {
-    /** It is about to run out, or has, and no extension came through. */
+    /** The lease has expired or is about to, because it was not extended in time. */
     RAN_OUT,
-    /** It is about to run out because it was renewed for as long as was asked. */
+    /** The lease is about to expire because renewal reached its limit, such as {@code renewFor}. */
     HELD_TOO_LONG,
-    /** The store said that it is another's, or gone. */
+    /** The store reported that the lease is gone or belongs to someone else. */
     TAKEN,
     /** The {@link LeaseLock} was closed. */
     CLOSED
   }
 
   /**
-   * A lease was given back.
+   * The holder released a lease.
    *
-   * @param name the lease
+   * @param name the name of the lock
    * @param token its fencing token
    * @param outcome how it ended
    * @param held how long it was held
-   * @param margin how long it would have been valid yet; zero or less if it was not any more
+   * @param margin the validity that was left; zero or negative if the lease had expired
    */
   record Ended(String name, long token, LeaseOutcome outcome, Duration held, Duration margin)
       implements LeaseEvent {}
 
   /**
-   * An operation on the store failed. If an acquire or a release may have happened, a release is
-   * repeated in the background.
+   * A store operation failed. If an acquire or a release may have taken effect, Paddock retries a
+   * release in the background.
    *
-   * @param name the lease
-   * @param operation ACQUIRE, EXTEND or RELEASE
-   * @param error what went wrong
+   * @param name the name of the lock
+   * @param operation {@code ACQUIRE}, {@code EXTEND}, {@code RELEASE} or {@code INSPECT}
+   * @param error the failure
    */
   record StoreFailed(String name, String operation, StoreException error) implements LeaseEvent {}
 
   /**
-   * A release that was repeated in the background has its answer.
+   * A background release has finished. It follows an acquire or a release that got no reply.
    *
-   * @param name the lease
-   * @param owner whose lease it would have been
-   * @param released whether there was something to release; null if the store had not answered by
-   *     the time the lease must have run out
+   * @param name the name of the lock
+   * @param owner the {@linkplain Lease#uniqueId() unique ID} of the lease
+   * @param released whether the store had a lease to release; null if it did not respond before the
+   *     lease expired
    */
   record CleanedUp(String name, String owner, @Nullable Boolean released) implements LeaseEvent {}
 }

@@ -13,43 +13,47 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store of leases knows of one lease: for people and tools, never for deciding who may do
- * what. Immutable.
+ * A report of who holds a lease, from {@link LeaseLock#inspect}. Use it only for diagnostics,
+ * because it may already be outdated.
  *
- * @param name the lease
- * @param verdict what the nodes say together
- * @param nodes what each node says, in the order of the configuration
+ * @param name the name of the lock
+ * @param verdict the combined state of all nodes
+ * @param nodes the state of each node, in configuration order
  */
 public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
 
-  /** What the nodes say together. */
+  /** The state of a lease across all nodes. */
   public enum Verdict {
-    /** No node that answered knows a holder. */
+    /** No node that responded has a holder. */
     FREE,
-    /** One owner holds it: on the single node, or on a majority. */
+    /** One owner holds the lease on the only node, or on a majority of nodes. */
     HELD,
-    /** Some nodes know a holder, but none has a majority: an attempt under way, or left behind. */
+    /**
+     * Some nodes have a holder, but no holder has a majority. An attempt is in progress or has left
+     * records behind.
+     */
     SPLIT,
     /**
-     * Two owners hold what only one should, after a failover for example: the resource has to tell
-     * them apart by their tokens.
+     * Two owners hold the lease, for example after a failover. Only fencing tokens protect the
+     * resource in this state.
      */
     TWO_HOLDERS,
-    /** Too few nodes answered. */
+    /** Too few nodes responded. */
     UNKNOWN
   }
 
   /**
-   * What one node says.
+   * The state of a lease on one node.
    *
-   * @param node its address
-   * @param owner who holds the lease there; null if nobody does, or it did not answer
-   * @param token the fencing token of the lease there; 0 if there is none
-   * @param remaining how long it lasts there unless extended; zero if there is none, or if its
-   *     record has lost its end, so that it lasts for ever
-   * @param clockOffset how far the node's clock is ahead of this process's wall clock, by half of
-   *     the round trip at worst; null if the node has no clock to ask
-   * @param error why there is no answer, or why the node may not vote; null if all is well
+   * @param node the address of the node
+   * @param owner the {@linkplain Lease#uniqueId() unique ID} of the lease; null if there is no
+   *     lease or the node did not respond
+   * @param token the fencing token; 0 if there is no lease
+   * @param remaining the time until the lease expires; zero if there is no lease, or if its record
+   *     has no expiry
+   * @param clockOffset how far the node's clock is ahead of this process's wall clock, accurate to
+   *     half a round trip; null if the node does not report its time
+   * @param error why the node did not respond or may not vote; null if it is healthy
    * @param holder the label of the holding process; null if there is none or it stored no label
    */
   public record Node(
@@ -86,13 +90,12 @@ public record LeaseInspection(String name, Verdict verdict, List<Node> nodes) {
   }
 
   /**
-   * Puts this report beside one of the same lease from another server: one that was the primary
-   * before a failover, for example, and still answers.
+   * Merges this report with one for the same lease from another server, such as a former primary
+   * that still responds after a failover.
    *
-   * @param other the other report
-   * @return the nodes of both; {@code TWO_HOLDERS} if their owners differ, {@code UNKNOWN} if
-   *     either is, else what either knows
-   * @throws IllegalArgumentException if it is of another lease
+   * @return a report with the nodes of both. Its verdict is {@code TWO_HOLDERS} if they have
+   *     different holders, and otherwise {@code UNKNOWN} if either verdict is unknown.
+   * @throws IllegalArgumentException if the other report is for a different lease
    */
   public LeaseInspection beside(LeaseInspection other) {
     if (!name.equals(other.name)) {

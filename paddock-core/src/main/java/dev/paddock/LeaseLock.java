@@ -26,22 +26,37 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one process of the fleet do something at a time, by leases with fencing tokens.
+ * A distributed lock with leases and fencing tokens.
  *
- * <p>Guaranteed: two leases of one name never overlap within their validity, as far as the store
- * keeps its promise, and each carries a token greater than all before it. Not guaranteed: that a
- * holder whose lease is over has stopped. A process can be paused between looking at {@link
- * Lease#isValid()} and writing; only a resource that compares tokens closes that gap. This is not a
- * {@link java.util.concurrent.locks.Lock}: no thread owns a lease, none can enter it twice, and
- * losing it is an outcome, an event and a metric, never an exception.
+ * <pre>{@code
+ * LeaseOptions options = LeaseOptions.defaults().renewFor(Duration.ofMinutes(10));
+ * try (LeaseLock lock = LeaseLock.connect("redis://localhost:6379")) {
+ *   lock.runIfAcquired("nightly-report", options, lease -> reports.write(lease.fencingToken()));
+ * }
+ * }</pre>
  *
- * <p>Thread-safe. Callbacks and asynchronous work run on the environment's executor. One for each
- * store and application; close it at the end.
+ * <p>A {@link Lease} is a named lock that expires unless it is renewed, so a crashed holder cannot
+ * block others forever. Use {@link #runIfAcquired} to skip work that another process is doing,
+ * {@link #runExclusively} to fail in that case, or {@link #tryAcquire} to manage the lease
+ * yourself.
  *
- * <p>When the store is slow or gone, {@code tryAcquire} fails with a {@link StoreException} within
- * its time-out, or within {@code waitTime} if that is longer, and what the attempt may have left is
- * cleaned up in the background. Callers of one process take turns in the order in which they came;
- * processes compete, each with one attempt at a time.
+ * <p><b>Guarantees.</b> Two leases with the same name are never valid at the same time, unless the
+ * store loses one, as a single Redis can in a failover. A holder may still be running after its
+ * lease has ended, for example after a long GC pause. Each lease therefore has a <em>fencing
+ * token</em>, a number that grows from one holder to the next. A resource that rejects smaller
+ * tokens is safe from such a holder.
+ *
+ * <p>Unlike a {@link java.util.concurrent.locks.Lock}, a lease is not reentrant and does not belong
+ * to a thread. Losing a lease never throws. It is reported by {@link Lease#onLost}, the {@link
+ * LeaseOutcome} and a {@link LeaseEvent}.
+ *
+ * <p><b>Waiting.</b> Waiters in one process are served in arrival order, but there is no strict
+ * order between processes. If the store is slow or down, acquiring fails with a {@link
+ * StoreException} within {@code waitTime} plus the store's timeout. A lease that the attempt may
+ * have obtained is released in the background.
+ *
+ * <p>This class is thread-safe. One instance serves any number of lock names, so create one per
+ * store and close it at shutdown. Callbacks and asynchronous work run on Paddock's executor.
  */
 public final class LeaseLock implements AutoCloseable {
   private final LeaseConnection connection;
@@ -55,24 +70,21 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * Connects to the store of leases that a URI names, by the provider found on the class path.
+   * Connects to a lock store with the default settings, using the module on the class path that
+   * accepts the URI.
    *
-   * @param uri for example {@code redis://host:6379}
-   * @return a lock that is ready
-   * @throws IllegalArgumentException if no provider on the class path accepts the URI, or it is
-   *     malformed
-   * @throws StoreException if the store can't be reached, refuses the credentials, or is not fit
-   *     for leases
+   * @param uri for example {@code redis://host:6379}, or a {@code redlock://}, {@code etcd://} or
+   *     {@code zookeeper://} URI
+   * @throws IllegalArgumentException if the URI is malformed, or unless exactly one module on the
+   *     class path accepts it
+   * @throws StoreException if the store is unreachable, rejects the credentials or is unsuitable
+   *     for locks
    */
   public static LeaseLock connect(String uri) {
     return newBuilder().store(uri).build();
   }
 
-  /**
-   * Starts to make a lock with options.
-   *
-   * @return a builder
-   */
+  /** Returns a builder for setting timeouts, listeners and other options before connecting. */
   public static Builder newBuilder() {
     return new Builder();
   }
@@ -93,52 +105,44 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * Acquires a lease, or says that another holds it.
+   * Acquires a lease, waiting up to {@code waitTime} if someone else holds it. You must release the
+   * lease; see {@link Lease} for an example.
    *
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, wait time, renewal
-   * @return the lease; empty if another held it for the whole {@code waitTime}
-   * @throws IllegalArgumentException if the name is malformed, or the lease time is outside the
-   *     limits of the store
-   * @throws StoreException if the store could not be asked in time; nothing is held then, or it is
-   *     given back in the background
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits; nothing is
-   *     held then, or it is given back in the background
-   * @throws PaddockClosedException if the lock is closed, before or meanwhile
+   * @param name the name of the lock: 1 to 200 characters, without control characters
+   * @return the lease, or empty if it was still taken after {@code waitTime}
+   * @throws IllegalArgumentException if the name is malformed, the lease time is outside the
+   *     store's limits, or {@code renewFor} is shorter than the lease time
+   * @throws StoreException if the store failed or timed out; a lease that it may have granted is
+   *     released in the background
+   * @throws PaddockInterruptedException if the thread was interrupted; a lease that the store may
+   *     have granted is released in the background
+   * @throws PaddockClosedException if this lock is closed before or during the call
    */
   public Optional<Lease> tryAcquire(String name, LeaseOptions options) {
     return connection.engine().tryAcquire(name, options);
   }
 
   /**
-   * As {@link #tryAcquire}, without blocking. Cancelling the future gives up; a lease that was
-   * granted too late for it is given back.
+   * Like {@link #tryAcquire}, but does not block. Cancelling the future stops the wait, and a lease
+   * that is granted afterwards is released.
    *
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, wait time, renewal
-   * @return the lease; empty if another held it for the whole {@code waitTime}; completes
-   *     exceptionally with what {@link #tryAcquire} throws
-   * @throws IllegalArgumentException if the name is malformed, or the lease time is outside the
-   *     limits of the store
+   * @return a future of the lease, which is empty if the lease was still taken after {@code
+   *     waitTime}; the future fails with {@link StoreException} if the store failed
+   * @throws IllegalArgumentException if the name or the options are invalid
    */
   public CompletableFuture<Optional<Lease>> tryAcquireAsync(String name, LeaseOptions options) {
     return connection.ask(engine -> engine.tryAcquireAsync(name, options));
   }
 
   /**
-   * Runs work under a lease, or skips it if another holds the lease. The calling thread runs it.
-   * The lease is given back afterwards, also when the work throws.
+   * Runs work under a lease, or skips it if the lease is still taken after {@code waitTime}. The
+   * work runs on the calling thread. The lease is released afterwards, even if the work throws.
+   * Acquiring can fail with the same exceptions as {@link #tryAcquire}.
    *
-   * @param <X> what the work may throw
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, renewal; a {@code waitTime} is waited before skipping
-   * @param work the work
-   * @return whether it ran, and how the lease ended
-   * @throws X if the work fails
-   * @throws IllegalArgumentException as {@link #tryAcquire}
-   * @throws StoreException as {@link #tryAcquire}
-   * @throws PaddockInterruptedException as {@link #tryAcquire}
-   * @throws PaddockClosedException as {@link #tryAcquire}
+   * @param name the name of the lock: 1 to 200 characters, without control characters
+   * @return whether the work ran, and how the lease ended
+   * @throws X if the work throws it
+   * @throws StoreException if the store failed or timed out; the work has not run
    */
   public <X extends Exception> LeaseRun<Void> runIfAcquired(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
@@ -146,15 +150,10 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * As {@link #runIfAcquired}, for work with a result.
+   * Like {@link #runIfAcquired}, for work that returns a result.
    *
-   * @param <T> the type of the result
-   * @param <X> what the work may throw
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, renewal; a {@code waitTime} is waited before skipping
-   * @param work the work
-   * @return whether it ran, its result, and how the lease ended
-   * @throws X if the work fails
+   * @return whether the work ran, its result, and how the lease ended
+   * @throws X if the work throws it
    */
   public <T, X extends Exception> LeaseRun<T> callIfAcquired(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
@@ -162,20 +161,16 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * Runs work under a lease, and waits up to {@code waitTime} for it. The calling thread runs the
-   * work. The lease is given back afterwards, also when the work throws.
+   * Runs work under a lease, or throws if the lease is still taken after {@code waitTime}. The
+   * default {@linkplain LeaseOptions#waitTime(Duration) wait time} is zero. The work runs on the
+   * calling thread. The lease is released afterwards, even if the work throws. Acquiring can fail
+   * with the same exceptions as {@link #tryAcquire}.
    *
-   * @param <X> what the work may throw
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, wait time, renewal
-   * @param work the work
+   * @param name the name of the lock: 1 to 200 characters, without control characters
    * @return how the lease ended
-   * @throws X if the work fails
-   * @throws LeaseTimeoutException if another held the lease for the whole {@code waitTime}
-   * @throws IllegalArgumentException as {@link #tryAcquire}
-   * @throws StoreException as {@link #tryAcquire}
-   * @throws PaddockInterruptedException as {@link #tryAcquire}
-   * @throws PaddockClosedException as {@link #tryAcquire}
+   * @throws X if the work throws it
+   * @throws LeaseTimeoutException if the lease was still taken after {@code waitTime}
+   * @throws StoreException if the store failed or timed out; the work has not run
    */
   public <X extends Exception> LeaseRun<Void> runExclusively(
       String name, LeaseOptions options, LeaseTask<X> work) throws X {
@@ -183,16 +178,11 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * As {@link #runExclusively}, for work with a result.
+   * Like {@link #runExclusively}, for work that returns a result.
    *
-   * @param <T> the type of the result
-   * @param <X> what the work may throw
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, wait time, renewal
-   * @param work the work
-   * @return its result, and how the lease ended
-   * @throws X if the work fails
-   * @throws LeaseTimeoutException if another held the lease for the whole {@code waitTime}
+   * @return the result of the work, and how the lease ended
+   * @throws X if the work throws it
+   * @throws LeaseTimeoutException if the lease was still taken after {@code waitTime}
    */
   public <T, X extends Exception> LeaseRun<T> callExclusively(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
@@ -208,17 +198,13 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * As {@link #callIfAcquired}, for asynchronous work: the lease is given back when the stage of
-   * the work completes. With {@link LeaseOptions#interruptOnLoss()} the future of the work is
-   * cancelled if the lease is lost.
+   * Like {@link #callIfAcquired}, for asynchronous work. The lease is released when the work's
+   * stage completes. With {@link LeaseOptions#interruptOnLoss()}, that stage is cancelled if the
+   * lease is lost. Cancelling the returned future neither stops the work nor releases the lease.
    *
-   * @param <T> the type of the result
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, renewal; a {@code waitTime} is waited before skipping
-   * @param work begins the work, on the executor
-   * @return whether it ran, its result, and how the lease ended; completes exceptionally with what
-   *     the work fails with, or with what {@link #tryAcquire} throws
-   * @throws IllegalArgumentException as {@link #tryAcquire}
+   * @param work starts the work; called on the executor
+   * @return a future of the run, which fails if acquiring or the work fails
+   * @throws IllegalArgumentException if the name or the options are invalid
    */
   public <T> CompletableFuture<LeaseRun<T>> callIfAcquiredAsync(
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
@@ -227,17 +213,11 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * As {@link #callExclusively}, for asynchronous work: the lease is given back when the stage of
-   * the work completes. With {@link LeaseOptions#interruptOnLoss()} the future of the work is
-   * cancelled if the lease is lost.
+   * Like {@link #callIfAcquiredAsync}, but the future fails with a {@link LeaseTimeoutException} if
+   * the lease is still taken after {@code waitTime}.
    *
-   * @param <T> the type of the result
-   * @param name 1 to 200 characters, no control characters
-   * @param options lease time, wait time, renewal
-   * @param work begins the work, on the executor
-   * @return its result, and how the lease ended; completes exceptionally with what the work fails
-   *     with, with a {@link LeaseTimeoutException}, or with what {@link #tryAcquire} throws
-   * @throws IllegalArgumentException as {@link #tryAcquire}
+   * @param work starts the work; called on the executor
+   * @throws IllegalArgumentException if the name or the options are invalid
    */
   public <T> CompletableFuture<LeaseRun<T>> callExclusivelyAsync(
       String name, LeaseOptions options, Function<Lease, ? extends CompletionStage<T>> work) {
@@ -246,12 +226,11 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * Reports what the store knows of a lease: for people and tools, never for deciding who may do
-   * what.
+   * Reports who holds a lease according to the store. Use it only for diagnostics, because the
+   * report may be outdated by the time it arrives.
    *
-   * @param name 1 to 200 characters, no control characters
-   * @return the report; completes exceptionally with a {@link StoreException} if nothing could be
-   *     asked
+   * @return a future of the report, which fails with {@link StoreException} if the store could not
+   *     be queried
    * @throws IllegalArgumentException if the name is malformed
    */
   public CompletableFuture<LeaseInspection> inspect(String name) {
@@ -259,10 +238,9 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * Returns the leases that this process holds by this lock, for operators: the work under a lease
-   * is who gives it back.
+   * Returns the valid leases held through this instance, sorted by name. It is meant for
+   * monitoring; leave releasing a lease to the code that acquired it.
    *
-   * @return those that are valid at this moment, by name
    * @since 0.1.0
    */
   public List<Lease> held() {
@@ -270,17 +248,21 @@ public final class LeaseLock implements AutoCloseable {
   }
 
   /**
-   * Ends every wait with a {@link PaddockClosedException}, tells the holders of leases that they
-   * are lost, and closes the connections. Leases that are held are <em>not</em> given back, since
-   * their work may still run: they run out by themselves. Close them first where the work is done.
-   * Idempotent.
+   * Closes the connection to the store. Waiting calls fail with a {@link PaddockClosedException},
+   * and held leases are reported as lost. Calling it again has no effect.
+   *
+   * <p>Held leases are <em>not</em> released, because their work may still be running. Release them
+   * first, or the next holder may have to wait until they expire.
    */
   @Override
   public void close() {
     connection.close();
   }
 
-  /** Options of a {@link LeaseLock}. Not thread-safe. */
+  /**
+   * Configures and connects a {@link LeaseLock}. Only the store is required. A builder is not
+   * thread-safe.
+   */
   public static final class Builder {
     private @Nullable LeaseStoreFactory store;
     private @Nullable Environment environment;
@@ -301,12 +283,10 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
-     * Sets the store by URI, see {@link LeaseLock#connect(String)}.
+     * Sets the store by its URI. See {@link LeaseLock#connect(String)} for the formats.
      *
-     * @param uri the URI
-     * @return this
-     * @throws IllegalArgumentException if no provider on the class path accepts it, or several do:
-     *     then name one of them with {@link #store(LeaseStoreFactory)}
+     * @throws IllegalArgumentException if no module on the class path accepts the URI, or several
+     *     do; in that case, choose one with {@link #store(LeaseStoreFactory)}
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(String uri) {
@@ -326,10 +306,8 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
-     * Sets the store.
+     * Sets the store by a factory from a store module, for example to use an existing client.
      *
-     * @param factory opens it
-     * @return this
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(LeaseStoreFactory factory) {
@@ -338,11 +316,10 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
-     * Sets clocks, timers, executor and randomness. By default the JVM's own, with an executor of
-     * virtual threads where the JVM has them.
+     * Sets the clocks, timers, executor and source of randomness, for example to test in virtual
+     * time. The default uses the system clocks, and virtual threads if the JVM has them.
      *
-     * @param surroundings the environment; closed with the lock
-     * @return this
+     * @param surroundings the environment, which is closed with the lock
      * @throws IllegalStateException if it was set before
      */
     public Builder environment(Environment surroundings) {
@@ -351,10 +328,9 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
-     * Sets how long opening the store may take.
+     * Sets the timeout for connecting to the store.
      *
      * @param duration 1 ms to 1 day; 10 seconds by default
-     * @return this
      * @throws IllegalArgumentException if it is out of range
      * @throws IllegalStateException if it was set before
      */
@@ -365,10 +341,9 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
-     * Sets how long one command may take, queueing and reconnecting included.
+     * Sets the timeout of one command, including the time spent queueing and reconnecting.
      *
      * @param duration 1 ms to 1 day; 1 second by default
-     * @return this
      * @throws IllegalArgumentException if it is out of range
      * @throws IllegalStateException if it was set before
      */
@@ -379,13 +354,12 @@ public final class LeaseLock implements AutoCloseable {
     }
 
     /**
-     * Sets whether {@link #build()} succeeds although the store can't be opened. Then it is opened
-     * in the background, about once a second until that works. Until then calls fail at once with a
-     * {@link StoreException}, whatever their {@code waitTime}, and listeners are told nothing. What
-     * is wrong is logged as a warning, wrong credentials too.
+     * Sets whether {@link #build()} succeeds when it cannot connect to the store. Paddock then
+     * retries in the background about once a second. Until it connects, calls fail immediately with
+     * a {@link StoreException}, regardless of their {@code waitTime}, and listeners receive no
+     * events. The cause is logged as a warning, even if it is wrong credentials.
      *
      * @param enabled false by default
-     * @return this
      * @throws IllegalStateException if it was set before
      */
     public Builder startWithoutStore(boolean enabled) {
@@ -427,24 +401,18 @@ public final class LeaseLock implements AutoCloseable {
       return this;
     }
 
-    /**
-     * Adds a listener.
-     *
-     * @param listener is told what happens to the leases
-     * @return this
-     */
+    /** Adds a listener for the events of all leases. */
     public Builder listener(LeaseListener listener) {
       listeners.add(requireNonNull(listener, "listener"));
       return this;
     }
 
     /**
-     * Opens the store.
+     * Connects to the store.
      *
-     * @return a lock that is ready
      * @throws IllegalStateException if no store was set
-     * @throws StoreException if the store can't be reached, refuses the credentials, or is not fit
-     *     for leases; not with {@link #startWithoutStore}
+     * @throws StoreException if the store is unreachable, rejects the credentials or is unsuitable
+     *     for locks, unless {@link #startWithoutStore} is set
      */
     public LeaseLock build() {
       if (store == null) {

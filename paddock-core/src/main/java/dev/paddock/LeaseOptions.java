@@ -13,12 +13,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to acquire and hold a lease. Each method returns a copy with one thing changed. Immutable and
- * thread-safe: make them once and use them often.
+ * Options for acquiring and holding a {@link Lease}. Derive them from {@link #defaults()}.
  *
- * <p>{@code leaseTime} is how long a lease lasts without its holder saying anything, and so how
- * long others are kept out when the holder dies. {@code waitTime} is how long a caller waits to
- * become the holder. They have nothing to do with each other.
+ * <pre>{@code
+ * LeaseOptions options =
+ *     LeaseOptions.defaults()
+ *         .waitTime(Duration.ofSeconds(5))
+ *         .renewFor(Duration.ofMinutes(10))
+ *         .interruptOnLoss();
+ * }</pre>
+ *
+ * <p>The <em>lease time</em> is how long a lease lasts without renewal, and so how long a crashed
+ * holder blocks others. The <em>wait time</em> is how long a caller waits to acquire it. Renewal is
+ * off by default, so set {@link #renewFor} if the work may outlast the lease time.
+ *
+ * <p>Instances are immutable and thread-safe. Each setter returns a modified copy, so you can
+ * create options once and reuse them.
  */
 public final class LeaseOptions {
   private static final LeaseOptions DEFAULTS =
@@ -51,19 +61,16 @@ public final class LeaseOptions {
     this.portable = portable;
   }
 
-  /**
-   * Returns the options that everything starts from: 30 seconds of lease, no waiting, no renewal.
-   *
-   * @return the defaults
-   */
+  /** Returns the default options: a lease time of 30 seconds, no waiting and no renewal. */
   public static LeaseOptions defaults() {
     return DEFAULTS;
   }
 
   /**
-   * Sets how long the lease lasts unless it is extended.
+   * Sets how long the lease lasts unless it is renewed or extended. Acquiring fails if the store
+   * does not support this duration; {@link #portableLeaseTime} avoids that.
    *
-   * @param duration 1 ms to 1 day, and within the limits of the store; 30 seconds by default
+   * @param duration 1 ms to 1 day; 30 seconds by default
    * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
@@ -79,8 +86,8 @@ public final class LeaseOptions {
   }
 
   /**
-   * Sets how long to wait while another holds the lease. An attempt that is under way when the time
-   * is up still decides, which takes the store's time-out at most.
+   * Sets how long to wait if someone else holds the lease. An attempt that is in progress when the
+   * time is up may finish, which adds at most the store's timeout.
    *
    * @param duration 0 (one attempt) to 1 day; 0 by default
    * @return a copy
@@ -98,11 +105,10 @@ public final class LeaseOptions {
   }
 
   /**
-   * Renews the lease by itself, at a third of its time, for no longer than this: a worker that
-   * hangs does not keep the lease for ever. After that it runs out and is told as lost.
+   * Renews the lease automatically after each third of its lease time, up to a total holding time.
+   * After that the lease expires and is reported as lost, so a hung worker cannot keep it forever.
    *
-   * @param longest how long the lease is held at most, not shorter than {@code leaseTime} when it
-   *     is used; 1 ms to 1 day
+   * @param longest 1 ms to 1 day; acquiring fails if it is shorter than the lease time
    * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
@@ -118,10 +124,10 @@ public final class LeaseOptions {
   }
 
   /**
-   * Interrupts the thread that runs the work when the lease is lost; for {@link
-   * LeaseLock#runIfAcquired} and its like, since a lease itself is bound to no thread. The
-   * interrupt is told before the validity ends, see {@link Lease#onLost}, and does not outlive the
-   * work.
+   * Interrupts the work when the lease is {@linkplain Lease#onLost lost}. This applies to {@link
+   * LeaseLock#runIfAcquired} and the other methods that run work, but not to {@link
+   * LeaseLock#tryAcquire}. The interrupt is cleared when the work ends. Asynchronous work is
+   * cancelled instead.
    *
    * @return a copy
    */
@@ -130,9 +136,10 @@ public final class LeaseOptions {
   }
 
   /**
-   * Runs a callback when a lease acquired with these options is lost, see {@link Lease#onLost}.
+   * Sets a callback that runs when a lease acquired with these options is lost. See {@link
+   * Lease#onLost}.
    *
-   * @param callback takes the lease, on the executor
+   * @param callback receives the lease, on the executor
    * @return a copy
    */
   public LeaseOptions onLost(Consumer<Lease> callback) {
@@ -207,7 +214,7 @@ public final class LeaseOptions {
   }
 
   /**
-   * Tells whether the lease time adapts to the limits of the store.
+   * Returns whether the lease time adapts to the limits of the store.
    *
    * @return true for the default and after {@link #portableLeaseTime}
    */
@@ -215,47 +222,27 @@ public final class LeaseOptions {
     return portable;
   }
 
-  /**
-   * Returns how long the lease lasts unless it is extended.
-   *
-   * @return the duration
-   */
+  /** Returns how long the lease lasts unless it is renewed or extended. */
   public Duration leaseTime() {
     return leaseTime;
   }
 
-  /**
-   * Returns how long to wait while another holds the lease.
-   *
-   * @return the duration; zero for one attempt
-   */
+  /** Returns how long to wait if someone else holds the lease. Zero means a single attempt. */
   public Duration waitTime() {
     return waitTime;
   }
 
-  /**
-   * Returns how long the lease is renewed at most.
-   *
-   * @return the duration; null for no renewal
-   */
+  /** Returns the total time for which the lease is renewed, or null if renewal is off. */
   public @Nullable Duration holdTimeMax() {
     return holdTimeMax;
   }
 
-  /**
-   * Tells whether the thread that runs the work is interrupted when the lease is lost.
-   *
-   * @return true if so
-   */
+  /** Returns whether the work is interrupted when the lease is lost. */
   public boolean isInterruptOnLoss() {
     return interrupting;
   }
 
-  /**
-   * Returns what is run when the lease is lost.
-   *
-   * @return the callback; null for none
-   */
+  /** Returns the callback for a lost lease, or null if there is none. */
   public @Nullable Consumer<Lease> onLost() {
     return onLost;
   }

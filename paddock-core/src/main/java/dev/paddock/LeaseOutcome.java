@@ -6,15 +6,18 @@ package dev.paddock;
 
 /** How a lease ended. */
 public enum LeaseOutcome {
-  /** Given back while it was valid. */
+  /** The lease was released while it was still valid. */
   RELEASED,
-  /** It had run out by the time it was given back: another may have held it meanwhile. */
+  /** The lease expired before it was released, so someone else may have held it in the meantime. */
   EXPIRED,
-  /** It was taken away before its time: another holds it, or the store lost it. */
+  /**
+   * The lease ended early, because the store lost it or gave it to someone else, or because the
+   * {@link LeaseLock} was closed.
+   */
   LOST,
   /**
-   * The store did not answer in time. The release is repeated in the background; at the latest the
-   * lease runs out by itself.
+   * The store did not confirm the release. Paddock retries in the background until the store
+   * responds or the lease expires.
    */
   UNKNOWN
 }

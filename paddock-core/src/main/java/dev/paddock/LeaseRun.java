@@ -7,23 +7,18 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of work under a lease.
+ * The result of running work under a lease, as with {@link LeaseLock#runIfAcquired}.
  *
  * @param <T> the type of the result
- * @param ran whether the work ran; false if another holds the lease
- * @param value the result of the work; null if it did not run, or has none
- * @param outcome how the lease ended; null if the work did not run. Anything but {@code RELEASED}
- *     means that another may have run meanwhile
+ * @param ran whether the work ran; false if it was skipped because the lease was taken
+ * @param value the result of the work; null if it was skipped or has no result
+ * @param outcome how the lease ended; null if the work was skipped. After any outcome other than
+ *     {@link LeaseOutcome#RELEASED}, another holder may have run at the same time.
  */
 public record LeaseRun<T>(boolean ran, @Nullable T value, @Nullable LeaseOutcome outcome) {
   private static final LeaseRun<?> SKIPPED = new LeaseRun<>(false, null, null);
 
-  /**
-   * Returns what says that another holds the lease.
-   *
-   * @param <T> the type of the result
-   * @return always the same
-   */
+  /** Returns the result for work that was skipped because the lease was taken. */
   @SuppressWarnings("unchecked") // It has no value.
   public static <T> LeaseRun<T> skipped() {
     return (LeaseRun<T>) SKIPPED;

@@ -5,16 +5,16 @@
 package dev.paddock;
 
 /**
- * Work without a result that only the holder of a lease does.
+ * Work that runs under a lease and returns no result. See {@link LeaseLock#runIfAcquired}.
  *
- * @param <X> what it may throw
+ * @param <X> the type of exception that the work may throw
  */
 @FunctionalInterface
 public interface LeaseTask<X extends Exception> {
   /**
    * Does the work.
    *
-   * @param lease the lease: for its fencing token, and to ask whether it is still valid
+   * @param lease provides the fencing token and reports whether the lock is still held
    * @throws X if the work fails
    */
   void run(Lease lease) throws X;

@@ -6,29 +6,23 @@ package dev.paddock;
 
 import java.time.Duration;
 
-/** Another held the lease for the whole {@code waitTime}. */
+/**
+ * Thrown by {@link LeaseLock#runExclusively} and its variants when the lease is still taken after
+ * {@code waitTime}. The work has not run.
+ */
 public class LeaseTimeoutException extends PaddockException {
   private static final long serialVersionUID = 1;
 
   /** How long the caller waited. */
   private final Duration waited;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message which lease, and what to do
-   * @param waited how long the caller waited
-   */
+  /** Creates an exception that records how long the caller waited. */
   public LeaseTimeoutException(String message, Duration waited) {
     super(message, null);
     this.waited = waited;
   }
 
-  /**
-   * Returns how long the caller waited.
-   *
-   * @return a duration that is not negative
-   */
+  /** Returns how long the caller waited. */
   public Duration waited() {
     return waited;
   }

@@ -7,17 +7,17 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work that only the holder of a lease does.
+ * Work that runs under a lease and returns a result. See {@link LeaseLock#callIfAcquired}.
  *
  * @param <T> the type of the result
- * @param <X> what it may throw
+ * @param <X> the type of exception that the work may throw
  */
 @FunctionalInterface
 public interface LeaseWork<T, X extends Exception> {
   /**
    * Does the work.
    *
-   * @param lease the lease: for its fencing token, and to ask whether it is still valid
+   * @param lease provides the fencing token and reports whether the lock is still held
    * @return the result; null if there is none
    * @throws X if the work fails
    */

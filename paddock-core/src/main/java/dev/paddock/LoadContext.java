@@ -8,8 +8,22 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The circumstances of one load, and how its result is to be stored. It belongs to one run of one
- * loader; what is set after the loader has returned has no effect. Thread-safe.
+ * Gives a {@link Loader} information about its load and control over how the result is stored.
+ *
+ * <pre>{@code
+ * String title =
+ *     titles.get(
+ *         42L,
+ *         (id, context) -> {
+ *           if (database.isDraft(id)) {
+ *             context.timeToLive(Duration.ofSeconds(10));
+ *           }
+ *           return database.findTitle(id);
+ *         });
+ * }</pre>
+ *
+ * <p>A context belongs to one load, and changes have no effect after that load has ended. It is
+ * thread-safe.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -24,79 +38,84 @@ public interface LoadContext<K, V> {
   K key();
 
   /**
-   * Returns the stale value that this load replaces, for a conditional request for example.
+   * Returns the value that this load replaces, for example to make a conditional request. See
+   * {@link #notModified()}.
    *
-   * @return the value; null if there is none at hand or it is a negative entry
+   * @return the old value, or null if none is available or it is a negative entry
    */
   @Nullable V staleValue();
 
   /**
-   * Tells whether the load runs under a lease, so that no other process loads the key as well.
+   * Returns whether the load started under a lease, which keeps other processes from loading the
+   * key.
    *
-   * @return false while the store is out of reach, in a hold-off, for a degraded load, and when the
-   *     cache is switched off
+   * @return false during a store outage or a {@linkplain CacheBuilder#holdOff hold-off}, for a
+   *     degraded load, and whenever else the process loads independently, as when the cache is
+   *     disabled
    */
   boolean isLeased();
 
   /**
-   * Tells whether the lease has been lost: it ran out, or the key was invalidated. Worked out from
-   * the clock, so it is true at the first call after the end of the lease, also after a pause. The
-   * load may go on: its value is stored unless something newer has happened.
+   * Returns whether the lease has been lost, because it expired or a renewal found it gone, as
+   * after an invalidation. Expiry is checked against the clock, so the result is correct even right
+   * after a pause. The load may continue, and its value can still be stored unless the key was
+   * written or invalidated in the meantime.
    *
-   * @return true if the lease that this load began under may be another's by now; false if it began
+   * @return true if another process may hold the lease now; always false if the load started
    *     without one
    */
   boolean isLeaseLost();
 
   /**
-   * Runs a callback when the lease is lost while the load runs, on the executor. It runs at once if
-   * the lease is lost already, and never if the load ends before or began without a lease. Told
-   * before the lease ends unless this process itself was stopped.
+   * Registers a callback that runs on the executor if the lease is lost during the load. It is
+   * triggered before the lease expires unless this process is paused, and immediately if the lease
+   * is already lost. It never runs if the load ends first or has no lease.
    *
-   * @param callback what to run; what it throws is ignored
+   * @param callback the callback; its exceptions do not affect the load
    */
   void onLeaseLost(Runnable callback);
 
   /**
-   * Sets the soft TTL of this value alone.
+   * Sets the TTL of this value, overriding those of the cache and the call.
    *
-   * @param timeToLive 1 ms to 10 years; jitter applies to it as to any other
+   * @param timeToLive 1 ms to 10 years; {@linkplain CacheBuilder#jitter jitter} still applies
    * @throws IllegalArgumentException if it is out of range
    */
   void timeToLive(Duration timeToLive);
 
   /**
-   * Shortens how long this value alone is kept past its soft TTL, to be served stale or when loads
-   * fail.
+   * Shortens how long this value is kept after its TTL, both for stale-while-revalidate and as a
+   * fallback.
    *
-   * @param duration 0 to what the cache keeps values for, {@link CacheBuilder#serveStaleFor} or
-   *     {@link CacheBuilder#failSafeFor}, whichever is longer
+   * @param duration from 0 to the longer of {@link CacheBuilder#serveStaleFor} and {@link
+   *     CacheBuilder#failSafeFor}
    * @throws IllegalArgumentException if it is out of range
    */
   void serveStaleFor(Duration duration);
 
   /**
-   * Keeps {@link #staleValue()}, because the source says that it has not changed (by an ETag or a
-   * date of modification that is part of the value, for example), and renews its TTL. What the
-   * loader returns is ignored.
+   * Keeps the {@link #staleValue()} and restarts its TTL. Call this when the source reports that
+   * the value is unchanged, as with an HTTP 304 response. The loader's return value is ignored.
    *
    * @throws IllegalStateException if there is no stale value
    */
   void notModified();
 
   /**
-   * Sets for how long nobody in the fleet starts the next load if this one fails.
+   * Sets the failure backoff that applies if this load fails, for example from a {@code
+   * Retry-After} header.
    *
-   * @param duration 0 (no pause) to 1 day; {@link CacheBuilder#coolDown} by default
+   * @param duration 0 (no backoff) to 1 day; {@link CacheBuilder#coolDown} by default
    * @throws IllegalArgumentException if it is out of range
    */
   void coolDown(Duration duration);
 
   /**
-   * Gives this value tags, under which it can be invalidated together with others. Those of the
-   * call's options count as well. What is called again adds to them.
+   * Adds tags to this value, so that {@link Cache#invalidateTag} invalidates it. They are combined
+   * with the tags of the {@link CallOptions}. If a reload names no tags, it keeps those of the
+   * value that it replaces.
    *
-   * @param tags up to 16, each 1 to 255 bytes of UTF-8
+   * @param tags 1 to 255 bytes of UTF-8 each; a loader can add up to 16 in total
    * @throws IllegalStateException if the cache was built without {@link CacheBuilder#tagLag}
    * @throws IllegalArgumentException if a tag is empty or too long, or there are too many
    */

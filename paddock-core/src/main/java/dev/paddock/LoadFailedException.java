@@ -8,12 +8,13 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loader failed, for this caller or for the one it waited for. Each caller gets an exception of
- * its own; the loader's exception is the cause.
+ * Thrown when a load failed and no stale value or fallback applies. The loader's exception is the
+ * cause. Each caller that shared the load gets its own instance.
  *
- * <p>In a cool-down it says that a load failed a moment ago and that nobody loads again before that
- * is over. Its cause is then what this process's loader threw, and null if the load failed in
- * another process, or if this process has seen more than 1,000 failures of the cache since.
+ * <p>It is also thrown without running the loader while the key is in failure backoff ({@link
+ * CacheBuilder#coolDown}). The cause is then the earlier failure. It is null if that load ran in
+ * another process, or if this process no longer remembers it; a cache remembers up to 1,000
+ * failures.
  */
 public class LoadFailedException extends PaddockException {
   private static final long serialVersionUID = 1;
@@ -22,11 +23,10 @@ public class LoadFailedException extends PaddockException {
   private final Duration retryAfter;
 
   /**
-   * Makes an exception.
+   * Creates an exception.
    *
-   * @param message which key, and what to do
-   * @param cause what the loader threw; null if it failed in another process
-   * @param retryAfter how long the cool-down lasts at most
+   * @param cause the loader's exception, or null if it is not known
+   * @param retryAfter the remaining failure backoff
    */
   public LoadFailedException(String message, @Nullable Throwable cause, Duration retryAfter) {
     super(message, cause);
@@ -34,9 +34,8 @@ public class LoadFailedException extends PaddockException {
   }
 
   /**
-   * Returns how long to wait before trying again makes sense.
-   *
-   * @return a duration that is not negative
+   * Returns how long to wait before retrying, which is the remaining failure backoff. It is never
+   * negative.
    */
   public Duration retryAfter() {
     return retryAfter;

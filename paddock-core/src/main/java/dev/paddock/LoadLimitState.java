@@ -11,9 +11,9 @@ package dev.paddock;
  * @param permits the size in effect for the fleet
  * @param held the permits that this process holds, in use or not
  * @param running the permits that its loads are using
- * @param queued its loads that wait for a permit
- * @param share how many loads it would run without the store
- * @param coordinated false while it uses that share
+ * @param queued the number of its loads that are waiting for a permit
+ * @param share how many concurrent loads this process may run if the store is unavailable
+ * @param coordinated false while this process falls back to that share
  */
 public record LoadLimitState(
     String name, int permits, int held, int running, int queued, int share, boolean coordinated) {}

@@ -11,7 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a value from the source of truth, with a look at the circumstances of the load.
+ * Reads the value of a key from the source, with a {@link LoadContext} that controls how the value
+ * is stored. If you do not need the context, use a {@link KeyLoader}.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -19,37 +20,28 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Loader<K, V> {
   /**
-   * Loads the value of a key. It must read committed data no older than its own start.
+   * Loads the value of a key. It must read committed data that is no older than the start of this
+   * call, and must be safe to run twice.
    *
-   * @param key the key
-   * @param context the stale value, the state of the lease, and how to store the result
-   * @return the value; null says that there is none, which is cached as a negative entry
+   * @param context provides the stale value and the state of the lease, and sets the value's TTL
+   *     and tags
+   * @return the value, or null if the source has none; null is cached for {@link
+   *     CacheBuilder#negativeTimeToLive}
    * @throws Exception if the load failed; callers get it as the cause of a {@link
    *     LoadFailedException}
    */
   @Nullable V load(K key, LoadContext<K, V> context) throws Exception;
 
-  /**
-   * Makes a loader of one that needs no context.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param loader the loader
-   * @return the same, as a {@code Loader}
-   */
+  /** Adapts a loader that needs no context. */
   static <K, V> Loader<K, V> of(KeyLoader<? super K, ? extends V> loader) {
     requireNonNull(loader, "loader");
     return (key, context) -> loader.load(key);
   }
 
   /**
-   * Makes a loader of an asynchronous function, which no thread waits for while it loads.
+   * Adapts an asynchronous function, so that no thread is blocked while it loads.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param load starts the load; its stage completes with the value, or with null for "there is
-   *     none"
-   * @return the loader
+   * @param load starts the load and returns a stage of the value, or of null if the source has none
    */
   static <K, V> AsyncLoader<K, V> async(
       Function<? super K, ? extends CompletionStage<? extends @Nullable V>> load) {

@@ -7,31 +7,26 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cache knows about a key, told apart: a value, the knowledge that there is none, or
- * nothing.
+ * The result of {@link Cache#lookup}: a value, a negative entry or a miss.
  *
- * @param state which of the three
+ * @param state which of the three was found
  * @param value the value; null unless {@code state} is {@link State#PRESENT}
- * @param stale whether it is past its soft TTL
+ * @param stale whether the value is past its TTL
  * @param <V> the type of the values
  */
 public record Lookup<V>(State state, @Nullable V value, boolean stale) {
 
-  /** Value, negative entry, or nothing. */
+  /** What the cache holds for a key. */
   public enum State {
     /** A value is cached. */
     PRESENT,
-    /** It is cached that the source has no such value. */
+    /** A negative entry is cached, which means that the source has no value. */
     ABSENT,
-    /** Nothing is cached. */
+    /** Nothing usable is cached. */
     MISSING
   }
 
-  /**
-   * Tells whether nothing is known.
-   *
-   * @return true if a load would be needed
-   */
+  /** Returns whether the lookup was a miss. A negative entry is not a miss. */
   public boolean isMissing() {
     return state == State.MISSING;
   }

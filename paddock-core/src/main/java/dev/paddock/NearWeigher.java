@@ -7,7 +7,8 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says how much of a near cache's room an entry takes. Must be thread-safe, quick, and not throw.
+ * Computes the weight of a near cache entry for {@link CacheBuilder#nearMaxWeight}. It must be fast
+ * and thread-safe, and must not throw.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -16,11 +17,10 @@ import org.jspecify.annotations.Nullable;
 public interface NearWeigher<K, V> {
 
   /**
-   * Weighs an entry, once, when it is kept.
+   * Returns the weight of an entry. It is called once, when the entry is added.
    *
-   * @param key the key
-   * @param value the value; null where it is known that the source has none
-   * @return its weight, in whatever unit the maximum has; below 0 counts as 0
+   * @param value the value, or null for a negative entry
+   * @return the weight, in the same unit as the maximum; a negative weight counts as 0
    */
   int weigh(K key, @Nullable V value);
 }

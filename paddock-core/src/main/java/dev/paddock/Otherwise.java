@@ -9,8 +9,20 @@ import static java.util.Objects.requireNonNull;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller without a stale value gets when it times out, its load is rejected, or another
- * caller's load fails. A caller whose own loader throws gets that exception.
+ * Decides what a caller without a stale value gets when it times out, its load is rejected, or
+ * another caller's load fails. Set it with {@link CacheBuilder#otherwise} or {@link
+ * CallOptions#otherwise(Otherwise)}.
+ *
+ * <pre>{@code
+ * Cache<Long, String> titles =
+ *     paddock
+ *         .<Long, String>cache("titles", Codecs.string())
+ *         .otherwise(Otherwise.fallback(id -> "Untitled"))
+ *         .build();
+ * }</pre>
+ *
+ * <p>It does not apply when the caller's own loader throws. That caller gets a {@link
+ * LoadFailedException}.
  *
  * @param <K> the type of the keys
  * @param <V> the type of the values
@@ -18,56 +30,41 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Otherwise<K, V> {
 
   /**
-   * Throw a {@link FillTimeoutException} (or, in a cool-down, a {@link LoadFailedException}) with
-   * the time after which to try again. The default.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @return the choice
+   * Throws a {@link FillTimeoutException}, {@link LoadFailedException} or {@link
+   * TooManyLoadsException}, depending on the reason. This is the default.
    */
   static <K, V> Otherwise<K, V> fail() {
     return new Fail<>();
   }
 
   /**
-   * Return what a function says, which is not cached.
+   * Returns the result of a fallback function, without caching it.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param function gives the value, or null; runs on the caller's thread, or on the executor for
-   *     an asynchronous call; what it throws reaches the caller
-   * @return the choice
+   * @param function returns a substitute value or null. It runs on the caller's thread, or on the
+   *     executor for an asynchronous call, and its exceptions reach the caller.
    */
   static <K, V> Otherwise<K, V> fallback(Fallback<? super K, ? extends V> function) {
     return new UseFallback<>(requireNonNull(function, "function"));
   }
 
   /**
-   * Ask for the one degraded load that each lease allows in the whole fleet beside its holder. Who
-   * does not get it fails as with {@link #fail()}.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @return the choice
+   * Lets one caller that has waited for {@code maxWait} run its own loader alongside the slow load.
+   * Each lease allows one such <em>degraded load</em> across all processes. Other callers, and
+   * other kinds of failure, are handled as with {@link #fail()}.
    */
   static <K, V> Otherwise<K, V> loadDegraded() {
     return new LoadDegraded<>();
   }
 
   /**
-   * A substitute for a value that did not come in time.
+   * Supplies a substitute for a value that is not available.
    *
    * @param <K> the type of the keys
    * @param <V> the type of the values
    */
   @FunctionalInterface
   interface Fallback<K, V> {
-    /**
-     * Returns the substitute.
-     *
-     * @param key the key
-     * @return the value, or null
-     */
+    /** Returns the substitute for a key, which may be null. */
     @Nullable V apply(K key);
   }
 
@@ -82,7 +79,7 @@ public sealed interface Otherwise<K, V> {
   /**
    * See {@link Otherwise#fallback}.
    *
-   * @param function gives the value
+   * @param function supplies the substitute
    * @param <K> the type of the keys
    * @param <V> the type of the values
    */

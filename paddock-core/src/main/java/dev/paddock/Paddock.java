@@ -24,11 +24,21 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to the store and the caches that use it: one per application.
+ * The entry point for caching: a connection to Redis on which you build {@linkplain Cache caches}.
  *
- * <p>Thread-safe. {@link #close()} ends every wait with a {@link PaddockClosedException}, releases
- * the fill leases that this process holds, so that another goes on at once, and closes the
- * connections. Pending writes finish first. For JVM shutdown see {@link Builder#closeOnShutdown}.
+ * <pre>{@code
+ * try (Paddock paddock = Paddock.connect("redis://localhost:6379")) {
+ *   Cache<Long, String> titles =
+ *       paddock.cache("titles", Codecs.string()).timeToLive(Duration.ofMinutes(10)).build();
+ *   String title = titles.get(42L, id -> database.findTitle(id));
+ * }
+ * }</pre>
+ *
+ * <p>Add {@code paddock-redis-lettuce} or {@code paddock-redis-jedis} to the class path. Create one
+ * instance per application, build each cache once, and {@linkplain #close() close} the instance at
+ * shutdown. This class is thread-safe.
+ *
+ * @see LeaseLock
  */
 public final class Paddock implements AutoCloseable {
   private final Engine engine;
@@ -38,38 +48,33 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * Connects to the store that a URI names, by the transport found on the class path.
+   * Connects to Redis with the default settings, using the client module on the class path.
    *
-   * @param uri for example {@code redis://user:password@host:6379/0}, {@code rediss://} for TLS, or
-   *     {@code redis-sentinel://user:password@host1:26379,host2:26379/0#name-of-the-primary}
-   * @return a Paddock that is ready
-   * @throws IllegalArgumentException if no transport on the class path accepts the URI, or several
-   *     do, or it is malformed
-   * @throws StoreException if the store can't be reached, refuses the credentials, or is of an
-   *     unsupported version
+   * @param uri for example {@code redis://user:password@host:6379/0}, {@code rediss://host:6379}
+   *     for TLS, {@code redis://node1:6379,node2:6379} for a cluster, or {@code
+   *     redis-sentinel://host1:26379,host2:26379/0#mymaster}
+   * @throws IllegalArgumentException if the URI is malformed, or unless exactly one module on the
+   *     class path accepts it
+   * @throws StoreException if the store is unreachable, rejects the credentials or is not supported
    */
   public static Paddock connect(String uri) {
     return newBuilder().store(uri).build();
   }
 
-  /**
-   * Starts to make a Paddock with options.
-   *
-   * @return a builder
-   */
+  /** Returns a builder for setting timeouts, load limits and listeners before connecting. */
   public static Builder newBuilder() {
     return new Builder();
   }
 
   /**
-   * Starts to make a cache.
+   * Returns a builder for a cache.
    *
    * @param <K> the type of the keys
    * @param <V> the type of the values
-   * @param name 1 to 100 characters, no {@code :} and no control characters; one cache of a name in
-   *     a Paddock
-   * @param codec turns values into bytes
-   * @return a builder
+   * @param name 1 to 100 characters, without {@code :} or control characters, and unique within
+   *     this instance. Processes that use the same name and key prefix share the cache.
+   * @param codec converts values to and from bytes; see {@link Codecs}, or {@code JacksonCodec} in
+   *     {@code paddock-jackson} for JSON
    * @throws IllegalArgumentException if the name is malformed
    */
   public <K, V> CacheBuilder<K, V> cache(String name, Codec<V> codec) {
@@ -89,9 +94,9 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * Tells how things are at this moment. Asks nobody and never blocks.
+   * Returns a snapshot of the connection and the loads in progress, for health checks. It sends no
+   * command and never blocks.
    *
-   * @return the state
    * @since 0.1.0
    */
   public PaddockState state() {
@@ -99,11 +104,10 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * As {@link #state()}, with the flights, leases and loads of one cache only. What it says of the
-   * store and its clock is the same for all caches.
+   * Like {@link #state()}, but counts only the loads and leases of one cache. The information about
+   * the store is the same for all caches.
    *
-   * @param cache the name of the cache; one that does not exist has none of these
-   * @return the state
+   * @param cache the name of the cache; the counts are zero if there is no such cache
    * @since 0.1.0
    */
   public PaddockState state(String cache) {
@@ -116,9 +120,10 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * Returns the caches that have been built so far, for operators: who uses a cache keeps it.
+   * Returns the caches built so far as an unmodifiable list, sorted by name. It is meant for
+   * monitoring; application code should keep the reference that {@link CacheBuilder#build()}
+   * returns.
    *
-   * @return the caches, by name; unmodifiable
    * @since 0.1.0
    */
   public List<Cache<?, ?>> caches() {
@@ -145,13 +150,17 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * Closes the caches and the store, see above. Idempotent. Blocks until leases are given back and
-   * connections closed, a second or two as a rule and never longer than two command time-outs and
-   * five seconds; what is left then goes on in the background. When called by a listener, it starts
-   * closing and returns.
+   * Closes all caches and the connection to the store. Calling it again has no further effect.
    *
-   * <p>Waits end with a {@link PaddockClosedException}. A caller whose thread is inside its own
-   * loader still gets the value, which is not stored.
+   * <p>Fill leases are released, so that other processes can take over immediately. Waiting calls
+   * fail with a {@link PaddockClosedException}. A caller that is running its own loader still gets
+   * the value, but the value is not stored. Pending writes get a limited time to finish.
+   *
+   * <p>This method blocks for at most five seconds plus twice the {@linkplain
+   * Builder#commandTimeout command timeout}, after which closing continues in the background. When
+   * called from a listener, it starts closing and returns immediately.
+   *
+   * @see Builder#closeOnShutdown
    */
   @Override
   public void close() {
@@ -159,15 +168,28 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * As {@link #close()}, without blocking.
+   * Like {@link #close()}, but does not block.
    *
-   * @return completes when everything is closed
+   * @return a future that completes when everything is closed
    */
   public CompletableFuture<@Nullable Void> closeAsync() {
     return engine.closeAsync();
   }
 
-  /** Options of a {@link Paddock}. Not thread-safe. */
+  /**
+   * Configures and connects a {@link Paddock}. Only the store is required.
+   *
+   * <pre>{@code
+   * Paddock paddock =
+   *     Paddock.newBuilder()
+   *         .store("redis://localhost:6379")
+   *         .commandTimeout(Duration.ofMillis(500))
+   *         .startWithoutStore(true)
+   *         .build();
+   * }</pre>
+   *
+   * <p>A builder is not thread-safe.
+   */
   public static final class Builder {
     private @Nullable StoreFactory store;
     private @Nullable Environment environment;
@@ -189,12 +211,10 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets the store by URI, see {@link Paddock#connect(String)}.
+     * Sets the store by its URI. See {@link Paddock#connect(String)} for the formats.
      *
-     * @param uri the URI
-     * @return this
-     * @throws IllegalArgumentException if no transport on the class path accepts it, or several do:
-     *     then name one of them with {@link #store(StoreFactory)}
+     * @throws IllegalArgumentException if no module on the class path accepts the URI, or several
+     *     do; in that case, choose one with {@link #store(StoreFactory)}
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(String uri) {
@@ -215,10 +235,9 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets the store.
+     * Sets the store by a factory from a client module, such as {@code LettuceRedis.using(client)}
+     * for an existing client.
      *
-     * @param factory opens it
-     * @return this
      * @throws IllegalStateException if a store was set before
      */
     public Builder store(StoreFactory factory) {
@@ -227,11 +246,10 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets clocks, timers, executor and randomness. By default the JVM's own, with an executor of
-     * virtual threads where the JVM has them.
+     * Sets the clocks, timers, executor and source of randomness, for example to test in virtual
+     * time. The default uses the system clocks, and virtual threads if the JVM has them.
      *
-     * @param surroundings the environment; closed with the Paddock
-     * @return this
+     * @param surroundings the environment, which is closed with the {@code Paddock}
      * @throws IllegalStateException if it was set before
      */
     public Builder environment(Environment surroundings) {
@@ -240,10 +258,9 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets how long opening the store may take.
+     * Sets the timeout for connecting to the store.
      *
      * @param duration 1 ms to 1 day; 10 seconds by default
-     * @return this
      * @throws IllegalArgumentException if it is out of range
      * @throws IllegalStateException if it was set before
      */
@@ -254,11 +271,10 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets how long a command waits without any progress from its server before the engine
-     * continues without the store.
+     * Sets how long a command waits without any progress from its server. After that, a read
+     * continues without the store and a write fails.
      *
      * @param duration 1 ms to 1 day; 1 second by default
-     * @return this
      * @throws IllegalArgumentException if it is out of range
      * @throws IllegalStateException if it was set before
      */
@@ -282,13 +298,14 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets whether {@link #build()} succeeds although the store can't be opened. Then it is opened
-     * in the background, about once a second until that works, and until then calls behave as in
-     * any outage: reads load for this process alone, writes throw. What is wrong is logged as a
-     * warning, wrong credentials too, and told by {@link Paddock#state()}.
+     * Sets whether {@link #build()} succeeds when it cannot connect to the store. Paddock then
+     * retries in the background about once a second. Until it connects, caches behave as in any
+     * outage: each process loads keys independently, and writes fail.
+     *
+     * <p>The cause is logged as a warning, even if it is wrong credentials. {@link
+     * PaddockState#connected()} reports whether the connection has been made.
      *
      * @param enabled false by default
-     * @return this
      * @throws IllegalStateException if it was set before
      * @since 0.1.0
      */
@@ -298,11 +315,10 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets how many loads run at once in this process, of all caches together. See {@link
-     * CacheBuilder#maxConcurrentLoads} for what happens to the others.
+     * Limits the number of concurrent loads in this process, across all caches. See {@link
+     * CacheBuilder#maxConcurrentLoads} for how further loads queue.
      *
      * @param loads 1 or more; no limit by default
-     * @return this
      * @throws IllegalArgumentException if it is less than 1
      * @throws IllegalStateException if it was set before
      */
@@ -316,10 +332,10 @@ public final class Paddock implements AutoCloseable {
     }
 
     /**
-     * Sets how many loads of all caches together wait in line when as many run as may.
+     * Sets how many loads, across all caches, may queue when {@link #maxConcurrentLoads} is
+     * reached.
      *
-     * @param loads 0 (none waits) or more; 10,000 by default
-     * @return this
+     * @param loads 0 (no queue) or more; 10,000 by default
      * @throws IllegalArgumentException if it is negative
      * @throws IllegalStateException if it was set before
      */
@@ -329,24 +345,18 @@ public final class Paddock implements AutoCloseable {
       return this;
     }
 
-    /**
-     * Adds a listener.
-     *
-     * @param listener is told what happens in all caches
-     * @return this
-     */
+    /** Adds a listener for the events of all caches. */
     public Builder listener(PaddockListener listener) {
       listeners.add(requireNonNull(listener, "listener"));
       return this;
     }
 
     /**
-     * Opens the store.
+     * Connects to the store.
      *
-     * @return a Paddock that is ready
      * @throws IllegalStateException if no store was set
-     * @throws StoreException if the store can't be reached, refuses the credentials, or is of an
-     *     unsupported version; not with {@link #startWithoutStore}
+     * @throws StoreException if the store is unreachable, rejects the credentials or is not
+     *     supported, unless {@link #startWithoutStore} is set
      */
     public Paddock build() {
       if (store == null) {

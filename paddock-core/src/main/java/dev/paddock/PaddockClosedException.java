@@ -4,15 +4,11 @@
  */
 package dev.paddock;
 
-/** The {@link Paddock} was closed, before the call or while it waited. */
+/** Thrown when the {@link Paddock} or {@link LeaseLock} was closed before or during a call. */
 public class PaddockClosedException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message which key
-   */
+  /** Creates an exception with the given message. */
   public PaddockClosedException(String message) {
     super(message, null);
   }

@@ -7,18 +7,13 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The root of what Paddock throws. Unchecked. No exception of a client library crosses the API
- * except as a cause, and no message holds a secret.
+ * The base class of Paddock's exceptions, all of which are unchecked. Exceptions from client
+ * libraries appear only as causes, and messages never contain credentials.
  */
 public class PaddockException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message what, which key or option, which value, what to do
-   * @param cause why, or null
-   */
+  /** Creates an exception with a message and an optional cause. */
   protected PaddockException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

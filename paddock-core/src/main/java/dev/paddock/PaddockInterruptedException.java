@@ -7,18 +7,14 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling thread was interrupted while it waited or loaded. Its interrupt flag is set again
- * when this is thrown. Other callers of the same key are not touched.
+ * Thrown when the calling thread is interrupted while it waits or loads. The thread's interrupt
+ * status remains set, and other callers are not affected. An interrupted write may still take
+ * effect.
  */
 public class PaddockInterruptedException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message which key
-   * @param cause what the loader threw because of it, or null
-   */
+  /** Creates an exception with a message and an optional cause. */
   public PaddockInterruptedException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

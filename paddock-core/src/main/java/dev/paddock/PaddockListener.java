@@ -5,16 +5,15 @@
 package dev.paddock;
 
 /**
- * Is told what happens. Called on whatever thread it happens on, never under a lock: it must be
- * quick and must not block. What it throws is ignored, except that it is reported once to the
- * system logger. Where no listener is registered no event is even made.
+ * Receives cache events, for metrics and logging. Register it with {@link
+ * Paddock.Builder#listener}.
+ *
+ * <p>A listener runs on the thread where the event happens, never under a lock. It must be
+ * thread-safe and must not block. The first exception from a listener is logged to {@code
+ * dev.paddock}, and later ones are ignored. Without a listener, no events are created.
  */
 @FunctionalInterface
 public interface PaddockListener {
-  /**
-   * Takes an event.
-   *
-   * @param event what happened
-   */
+  /** Handles an event. */
   void onEvent(CacheEvent event);
 }

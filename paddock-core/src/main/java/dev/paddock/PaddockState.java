@@ -8,26 +8,24 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a {@link Paddock} is at one moment, for health checks and operators. Its parts are read one
- * after the other while the process goes on, so they may be a moment apart.
+ * A snapshot of a {@link Paddock} for health checks and monitoring. Its fields are not read
+ * atomically. See also {@link Paddock#problems()}.
  *
  * @param open false once the Paddock is closed
- * @param connected false while the store has not been reached since the start, see {@link
- *     Paddock.Builder#startWithoutStore}; what happens to connections later is not told here
- * @param silentShards how many servers of the store have not answered of late, so that callers do
- *     not wait for them (the breaker is open); 0 as a rule
- * @param sinceStoreFailure how long ago a command of a cache last failed, in whatever way; null if
- *     none has. A store that is gone or refuses fails at once, which opens no breaker
- * @param flights how many keys this process loads, waits for, or remembers for a moment that
- *     another loads
- * @param leasesHeld how many fill leases this process holds
- * @param overdueLoads how many loads still run past {@code maxLoadTime}: nobody waits for them any
- *     more but the caller whose thread is inside one
- * @param longestLoad for how long the longest of the loads that run has run; zero if none runs
- * @param clockOffset by how much the store's clock is ahead of this process's wall clock, negative
- *     if it is behind; an estimate to about half a round trip, of the server that holds the key
- *     {@code paddock}. Null while not connected. It matters to nobody but those who compare logs:
- *     Paddock measures time by the store's clock
+ * @param connected false until the first connection to the store succeeds (see {@link
+ *     Paddock.Builder#startWithoutStore}); it stays true during later outages
+ * @param silentShards the number of shards whose circuit breaker is open; normally 0
+ * @param sinceStoreFailure the time since a cache command last failed; null if none has. Unlike
+ *     {@code silentShards}, this includes immediate errors, which do not open a circuit breaker.
+ * @param flights the number of keys that this process is loading or waiting for, or briefly
+ *     remembers as being loaded elsewhere
+ * @param leasesHeld the number of fill leases that this process holds
+ * @param overdueLoads the number of loads that are still running after {@code maxLoadTime}
+ * @param longestLoad the age of the oldest running load; zero if there is none
+ * @param clockOffset how far the store's clock is ahead of this process's wall clock, accurate to
+ *     about half a round trip; null before connecting and after closing. On a cluster, it refers to
+ *     the server that owns the key {@code paddock}. Caches use the store's clock, so the offset
+ *     matters only when you compare logs.
  * @since 0.1.0
  */
 public record PaddockState(

@@ -4,15 +4,14 @@
  */
 package dev.paddock;
 
-/** A loader asked the cache for the very key that it was loading, which could never end. */
+/**
+ * Thrown when a loader asks the cache for the key that it is loading, which would make it wait for
+ * itself. Read from the source directly instead.
+ */
 public class RecursiveLoadException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message which key, and what to do
-   */
+  /** Creates an exception with the given message. */
   public RecursiveLoadException(String message) {
     super(message, null);
   }

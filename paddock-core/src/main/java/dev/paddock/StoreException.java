@@ -7,11 +7,12 @@ package dev.paddock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store could not be reached, did not answer in time, or refused the operation.
+ * Thrown when the store is unreachable, times out or rejects an operation. Use {@link
+ * #mayHaveHappened()} to find out whether the operation may still have taken effect.
  *
- * <p>Among reads, only {@code lookup} and {@code lookupAsync} throw it. Without the store, {@code
- * get} loads in each process independently and {@code getIfPresent} returns null. Opening a store,
- * writes and invalidations throw it too.
+ * <p>Connecting, writing, invalidating and acquiring a lock can throw it. Among cache reads, only
+ * {@link Cache#lookup} and its asynchronous variant do. Without the store, {@code get} loads in
+ * each process independently, and {@code getIfPresent} returns null.
  */
 public class StoreException extends PaddockException {
   private static final long serialVersionUID = 1;
@@ -20,11 +21,10 @@ public class StoreException extends PaddockException {
   private final boolean mayHaveHappened;
 
   /**
-   * Makes an exception.
+   * Creates an exception.
    *
-   * @param message what failed and what to do
    * @param cause the client library's exception, or null
-   * @param mayHaveHappened whether the operation may have happened in the store all the same
+   * @param mayHaveHappened whether the operation may have taken effect despite the failure
    */
   public StoreException(String message, @Nullable Throwable cause, boolean mayHaveHappened) {
     super(message, cause);
@@ -32,9 +32,8 @@ public class StoreException extends PaddockException {
   }
 
   /**
-   * Tells whether the outcome is unknown.
-   *
-   * @return true if the operation may have happened; false if it certainly did not
+   * Returns true if the operation may have taken effect, as after a timeout, or false if it
+   * certainly did not.
    */
   public boolean mayHaveHappened() {
     return mayHaveHappened;

@@ -4,7 +4,11 @@
  */
 package dev.paddock;
 
-/** An asynchronous call was rejected because 250,000 are pending. Nothing was sent or loaded. */
+/**
+ * Signals that an asynchronous call was rejected because its {@link Paddock} already has 250,000
+ * pending calls. Nothing was read, loaded or stored. The invalidation that a rejected write needs
+ * is {@linkplain Cache#queuedInvalidations queued for replay}.
+ */
 public final class TooManyCallsException extends PaddockException {
   private static final long serialVersionUID = 1L;
 

@@ -5,19 +5,17 @@
 package dev.paddock;
 
 /**
- * As many loads run as may ({@link CacheBuilder#maxConcurrentLoads}, or that of the {@link
- * Paddock.Builder}), and as many wait as may; or a {@link LoadLimit} had no permit within {@code
- * maxWait}. The caller had no stale value to fall back to and no fallback. Nothing was loaded for
- * it.
+ * Thrown when a load limit rejects a load and the caller has no stale value or fallback. The loader
+ * has not run.
+ *
+ * <p>This happens when the limit and its {@linkplain CacheBuilder#maxQueuedLoads queue} are both
+ * full, or when a {@link LoadLimit} grants no permit within {@code maxWait}. See {@link
+ * CacheBuilder#maxConcurrentLoads} and {@link Paddock.Builder#maxConcurrentLoads}.
  */
 public final class TooManyLoadsException extends PaddockException {
   private static final long serialVersionUID = 1L;
 
-  /**
-   * Makes an exception.
-   *
-   * @param message what happened, and what to do
-   */
+  /** Creates an exception with the given message. */
   public TooManyLoadsException(String message) {
     super(message, null);
   }

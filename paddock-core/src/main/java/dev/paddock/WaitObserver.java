@@ -8,22 +8,22 @@ import dev.paddock.CacheEvent.WaitEnd;
 import java.util.function.Consumer;
 
 /**
- * What a {@link Loader} implements besides, to be told when the call that brought it waits for the
- * load of another caller or process. It is how a wait becomes a span of its caller's trace; to
- * count waits there is {@link CacheEvent.WaitEnded}.
+ * An optional callback for loaders whose caller has to wait. If a {@link Loader} also implements
+ * this interface, it is notified when its call waits for another caller's load or for a load
+ * permit, for example to record a tracing span. To count waits, listen for {@link
+ * CacheEvent.WaitEnded} instead.
  *
- * <p>Called on whatever thread the wait begins or ends on: it must be quick and must not block.
- * What it throws is ignored, except that it is reported once to the system logger. Loaders of
- * several keys are not asked.
+ * <p>The callbacks run on the thread where the wait begins or ends, and must not block. Their
+ * exceptions are handled like those of a {@link PaddockListener}. Bulk loaders are not notified.
  *
  * @since 0.1.0
  */
 @FunctionalInterface
 public interface WaitObserver {
   /**
-   * Is told that a wait begins.
+   * Called when a wait begins.
    *
-   * @return is told once how that wait ended
+   * @return a callback that is called once, when the wait ends
    */
   Consumer<WaitEnd> waitBegins();
 }

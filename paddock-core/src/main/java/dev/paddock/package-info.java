@@ -1,22 +1,24 @@
 /**
- * Paddock's public API.
+ * Stampede-proof caches and distributed locks.
+ *
+ * <p>To cache values, connect with {@link dev.paddock.Paddock} and build a {@link
+ * dev.paddock.Cache}. To run work in one process at a time, use a {@link dev.paddock.LeaseLock}.
+ *
+ * <p>The documentation uses these terms:
  *
  * <ul>
- *   <li>{@link dev.paddock.Paddock}: the entry; connects, makes caches, closes;
- *   <li>{@link dev.paddock.Cache}: reads, loads once in the fleet, writes, invalidates; made by
- *       {@link dev.paddock.CacheBuilder}, described by {@link dev.paddock.CacheConfiguration},
- *       called with {@link dev.paddock.CallOptions};
- *   <li>{@link dev.paddock.KeyLoader}, {@link dev.paddock.Loader}, {@link dev.paddock.AsyncLoader},
- *       {@link dev.paddock.LoadContext}: the user's function and what it is told;
- *   <li>{@link dev.paddock.BulkLoader}, {@link dev.paddock.AsyncBulkLoader}, {@link
- *       dev.paddock.BulkContext}, {@link dev.paddock.BulkResult}: the same for several keys at
- *       once;
- *   <li>{@link dev.paddock.Otherwise}: what a caller gets when waiting did not help;
- *   <li>{@link dev.paddock.Codec}, {@link dev.paddock.Codecs}, {@link dev.paddock.KeyFormat},
- *       {@link dev.paddock.KeyFormats}: bytes;
- *   <li>{@link dev.paddock.PaddockListener} and {@link dev.paddock.CacheEvent}: what happened;
- *   <li>{@link dev.paddock.PaddockState}: how things are;
- *   <li>{@link dev.paddock.PaddockException} and its children.
+ *   <li>The <em>store</em> is the server that holds values and leases, usually Redis.
+ *   <li>The <em>source</em> is the database or service behind a cache, and a <em>loader</em> is
+ *       your function that reads a value from it.
+ *   <li>The <em>fleet</em> is all the processes that share a cache or a lock.
+ *   <li>A <em>lease</em> is the permission to load a key or to hold a lock for a limited time.
+ *   <li>A <em>fill</em> stores a loaded value, unless the key was written or invalidated during the
+ *       load.
+ *   <li>A value is <em>fresh</em> until its time to live (TTL) ends. If the cache keeps it longer,
+ *       it is <em>stale</em>.
+ *   <li>A <em>negative entry</em> records that the source has no value for a key.
+ *   <li>The <em>executor</em> runs asynchronous calls, background loads and callbacks. By default
+ *       it uses virtual threads if the JVM has them.
  * </ul>
  */
 @NullMarked
