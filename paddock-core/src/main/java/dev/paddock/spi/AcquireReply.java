@@ -9,17 +9,18 @@ import static java.util.Objects.requireNonNull;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to an {@link AcquireRequest}.
+ * The reply to an {@link AcquireRequest}.
  *
- * @param status what happened
- * @param epoch for a grant, {@code STALE}, {@code WAIT} and {@code COOLDOWN} the epoch of the
- *     lease, else 0; a waiter that sees another one knows that what it waited for came to nothing,
- *     or was missed
- * @param seq for a grant its seq inside the epoch, else 0
- * @param leftMillis for {@code FRESH}, {@code STALE}, {@code WAIT}, {@code COOLDOWN}, {@code
- *     HOLDOFF} and {@code MINE} how long that state lasts at most, else 0
- * @param entry the value that came along, where the status says that there may be one
- * @param unreadable whether a value was there but could not be read; {@code entry} is then null
+ * @param status the outcome of the request
+ * @param epoch the epoch of the lease for a grant, {@code STALE}, {@code WAIT} and {@code
+ *     COOLDOWN}; otherwise 0. A change of epoch shows a waiter that the load it waited for was
+ *     invalidated, or that it missed the result.
+ * @param seq the number of the grant within the epoch: the requester's for a grant, or the holder's
+ *     for {@code STALE} and {@code WAIT}; otherwise 0
+ * @param leftMillis the remaining duration of the state for {@code FRESH}, {@code STALE}, {@code
+ *     WAIT}, {@code COOLDOWN}, {@code HOLDOFF} and {@code MINE}; otherwise 0
+ * @param entry the stored value, if there is one and the status includes it
+ * @param unreadable whether a stored value could not be parsed; {@code entry} is then null
  */
 public record AcquireReply(
     Status status,
@@ -29,33 +30,41 @@ public record AcquireReply(
     @Nullable StoredEntry entry,
     boolean unreadable) {
 
-  /** What happened. */
+  /** The outcome of an acquire request. */
   public enum Status {
-    /** A fresh value is there; it comes along. No lease was taken. */
+    /** A fresh value is included. No lease was granted. */
     HIT,
-    /** The lease is ours and there is no usable value. */
+    /** The lease was granted, and there is no usable value. */
     GRANTED,
-    /** The lease is ours; a stale value comes along. */
+    /** The lease was granted, and a stale value is included. */
     STALE_GRANTED,
-    /** The lease was ours already: the request was a replay. A stale value may come along. */
-    MINE,
-    /** Another holds the lease; the one degraded load beside it is ours. */
-    DEGRADED,
-    /** Another is loading although the value, which comes along, is still fresh. */
-    FRESH,
-    /** Another is loading; a stale value comes along. */
-    STALE,
-    /** Another is loading and there is no usable value. */
-    WAIT,
     /**
-     * A load failed a moment ago; nobody may start the next one yet. A stale value may come along.
+     * The request was a replay, and its owner already holds the lease. A stale value may be
+     * included.
      */
+    MINE,
+    /**
+     * Another owner holds the lease, and the requester may run the one extra load that it allows.
+     */
+    DEGRADED,
+    /** Another owner is refreshing the value, which is still fresh and is included. */
+    FRESH,
+    /** Another owner is loading, and a stale value is included. */
+    STALE,
+    /** Another owner is loading, and there is no usable value. */
+    WAIT,
+    /** The key is in failure backoff, so no load may start. A stale value may be included. */
     COOLDOWN,
-    /** Just invalidated: load, but do not store. A stale value may come along. */
+    /**
+     * The key was recently invalidated, so the requester may load it but not store the result. A
+     * stale value may be included.
+     */
     HOLDOFF,
-    /** The store can't take a lease now (it is out of memory). A stale value may come along. */
+    /**
+     * The store cannot record a lease because it is out of memory. A stale value may be included.
+     */
     NO_LEASE,
-    /** The request arrived after its time; nothing was done. */
+    /** The request arrived after its deadline and had no effect. */
     TOO_LATE
   }
 
@@ -65,7 +74,7 @@ public record AcquireReply(
   }
 
   /**
-   * Tells whether the caller now holds the lease.
+   * Returns whether the requester now holds the lease.
    *
    * @return true for {@code GRANTED}, {@code STALE_GRANTED} and {@code MINE}
    */

@@ -11,14 +11,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which barrier is to be raised, and how far.
+ * A request to advance the invalidation timestamp (barrier) of a tag or a whole cache.
  *
- * @param key where it is stored
- * @param space the space whose watchers are told, see {@link StoreKey#space()}; not copied
- * @param label its name in that message
- * @param aheadMillis how far above the store's present time it goes, for what clocks of a store's
- *     parts may differ; not negative
- * @param ttlMillis how long it is kept at least; at least 1
+ * @param key the key of the timestamp; see {@link #keyOf}
+ * @param space the {@linkplain StoreKey#space() key space} whose subscribers are notified; not
+ *     copied
+ * @param label identifies the timestamp in that notification
+ * @param aheadMillis how far ahead of the store's clock to set the timestamp, to allow for clock
+ *     skew between servers; not negative
+ * @param ttlMillis the minimum time for which the timestamp is kept; at least 1
  */
 // Nobody compares requests.
 @SuppressWarnings("ArrayRecordComponent")
@@ -43,11 +44,10 @@ public record BarrierRequest(
   }
 
   /**
-   * Returns where a barrier is stored: that of the values of a cache which have a tag, or of all.
+   * Returns the key of the invalidation timestamp of a tag or a whole cache.
    *
-   * @param space what the keys of the cache have in common, see {@link StoreKey#space()}
-   * @param tag the tag; null for all values
-   * @return the key
+   * @param space the {@linkplain StoreKey#space() key space} of the cache
+   * @param tag the tag, or null for the whole cache
    */
   public static StoreKey keyOf(byte[] space, @Nullable String tag) {
     byte[] start = (tag == null ? "pdk:all:" : "pdk:tag:").getBytes(StandardCharsets.US_ASCII);

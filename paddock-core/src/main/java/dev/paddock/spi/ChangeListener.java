@@ -5,27 +5,23 @@
 package dev.paddock.spi;
 
 /**
- * Takes what happens to the keys of a space in any process of the fleet. Called on any thread; must
- * not block or throw.
+ * Receives notifications about changes that any process makes to a cache's keys. It is called on
+ * any thread, and must not block or throw.
  */
 public interface ChangeListener {
 
-  /**
-   * A key was put, invalidated or expired.
-   *
-   * @param key which one
-   */
+  /** Called when a key was put, invalidated or expired. */
   void changed(StoreKey key);
 
   /**
-   * A barrier was raised.
+   * Called when a tag was invalidated or the cache was cleared.
    *
-   * @param label which one, see {@link BarrierRequest#label()}
-   * @param barrierMillis where it is now, milliseconds of the store's clock
+   * @param label the {@link BarrierRequest#label()} of the invalidation timestamp
+   * @param barrierMillis the new timestamp, in milliseconds on the store's clock
    */
   void raised(String label, long barrierMillis);
 
-  /** Messages may have been missed. */
+  /** Called when notifications may have been missed, for example after a reconnect. */
   void missed();
 
   /**

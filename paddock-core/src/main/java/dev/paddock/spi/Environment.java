@@ -7,60 +7,53 @@ package dev.paddock.spi;
 import java.util.concurrent.Executor;
 
 /**
- * Clocks, timers, executor and randomness: all that the engine takes from its surroundings besides
- * the store.
+ * Supplies Paddock with clocks, timers, an executor and randomness.
  *
- * <p>The default environment uses the JVM's own; the test kit has one in virtual time, which lets
- * one thread run a whole fleet deterministically. Implementations are thread-safe.
+ * <p>The default uses the system clocks and real threads. {@code VirtualEnvironment} in {@code
+ * paddock-testkit} runs in virtual time, so that one thread can simulate many processes
+ * deterministically. Implementations must be thread-safe.
  */
 public interface Environment {
 
   /**
-   * Returns a reading of the monotonic clock, in nanoseconds; only differences mean something. It
-   * must go on while the process is stopped, so that a holder that was paused sees that its lease
-   * is over.
-   *
-   * @return nanoseconds from an arbitrary origin
+   * Returns the monotonic clock in nanoseconds, like {@link System#nanoTime()}. The clock must keep
+   * running while the process is paused, so that a holder notices that its lease has expired.
    */
   long nanoTime();
 
   /**
-   * Returns the wall clock, in milliseconds since 1970. The engine uses it for nothing that has to
-   * be right: shared state is dated by the store's clock.
-   *
-   * @return milliseconds since the epoch
+   * Returns the wall clock in milliseconds since 1970. Shared timestamps come from the store's
+   * clock instead. Locks use the wall clock in addition to the monotonic one to detect that a lease
+   * has expired.
    */
   long wallMillis();
 
   /**
-   * Runs a short task once after a delay. The task runs on a timer thread, must not block, and must
-   * not throw; what it throws is reported to the thread's uncaught-exception handler.
+   * Runs a short task once after a delay. The task runs on a timer thread and must not block or
+   * throw. If it does throw, the exception goes to the thread's uncaught exception handler.
    *
-   * @param task what to run
-   * @param delayNanos nanoseconds from now; zero or less means as soon as possible
-   * @return a handle that takes the task back; cancelling a task that has run does nothing
+   * @param delayNanos the delay; zero or less means as soon as possible
+   * @return a handle for cancelling the task
    */
   Timer schedule(Runnable task, long delayNanos);
 
   /**
-   * Returns the executor for everything that may take long or is the user's own code: background
-   * refreshes, asynchronous callers, callbacks.
+   * Returns the executor for slow work and user code, such as background refreshes, asynchronous
+   * calls and callbacks.
    *
-   * @return an executor that never runs a task on the calling thread and refuses none before it is
-   *     shut down
+   * @return an executor that never runs a task on the calling thread, and rejects tasks only after
+   *     it is shut down
    */
   Executor executor();
 
   /**
-   * Returns 64 random bits. Owners and epochs are made of them: they must be unpredictable enough
-   * that two processes never draw the same.
-   *
-   * @return any long, each equally likely
+   * Returns 64 uniformly distributed random bits. Lease owners and epochs are built from them, so
+   * different processes must not produce the same sequence.
    */
   long randomLong();
 
   /**
-   * Returns a random number for jitter, which need not be unpredictable.
+   * Returns a random number for jitter. It does not need to be unpredictable.
    *
    * @return a number from 0 inclusive to 1 exclusive, uniformly distributed
    */
@@ -68,13 +61,16 @@ public interface Environment {
     return (randomLong() >>> 11) * 0x1.0p-53;
   }
 
-  /** Frees threads that the environment itself started. Idempotent. */
+  /** Stops the threads that this environment started. Calling it again has no effect. */
   void close();
 
   /** A task that has been scheduled. */
   @FunctionalInterface
   interface Timer {
-    /** Takes the task back if it has not begun. Idempotent, thread-safe, never blocks. */
+    /**
+     * Cancels the task unless it has already started. It is idempotent and thread-safe, and never
+     * blocks.
+     */
     void cancel();
   }
 }

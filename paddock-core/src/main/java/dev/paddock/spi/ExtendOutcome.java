@@ -4,12 +4,17 @@
  */
 package dev.paddock.spi;
 
-/** What became of an extension. */
+/** The result of renewing a fill lease with {@link FillStore#extend}. */
 public enum ExtendOutcome {
-  /** The lease now lasts its full length from the moment the store executed the request. */
+  /** The lease now lasts its full duration from when the store executed the request. */
   EXTENDED,
-  /** The lease is no longer this owner's; it ran out, or was released. */
+  /**
+   * The lease no longer belongs to this owner, because it was released or another owner took over.
+   */
   LOST,
-  /** The lease is gone because the key was invalidated or a fill of it was stored. */
+  /**
+   * The lease's epoch has ended, because the key was written or invalidated or the lease record is
+   * gone.
+   */
   INVALIDATED
 }

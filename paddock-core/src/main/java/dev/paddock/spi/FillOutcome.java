@@ -4,16 +4,22 @@
  */
 package dev.paddock.spi;
 
-/** What became of a fill. */
+/** The result of storing a loaded value with {@link FillStore#fill}. */
 public enum FillOutcome {
-  /** Stored, and the lease is free. */
+  /** The value was stored, and the lease was released. */
   STORED,
-  /** Stored although the lease had run out: nothing newer had happened. A newer holder stays. */
+  /**
+   * The value was stored by a former holder or a degraded load, because nothing newer had been
+   * written. The current holder keeps its lease.
+   */
   STORED_LATE,
-  /** Not stored: a later lease of the same epoch has stored already. */
+  /** The value was not stored, because a later holder in the same epoch has already stored one. */
   SUPERSEDED,
-  /** Not stored: the key was invalidated after the lease was granted. */
+  /**
+   * The value was not stored, because the key was written or invalidated after the lease was
+   * granted, or the lease record is gone.
+   */
   INVALIDATED,
-  /** Not stored: the store refused the write (it is out of memory). */
+  /** The value was not stored, because the store is out of memory. */
   REFUSED
 }

@@ -6,17 +6,16 @@ package dev.paddock.spi;
 
 import java.util.concurrent.CompletionStage;
 
-/** A wish to be told when something happens to a key. Hints may be lost, late or false. */
+/** A subscription to pub/sub notifications (hints). Notifications may be lost, late or spurious. */
 public interface HintSubscription {
 
   /**
-   * Completes once the store delivers hints for this subscription: true when it does, false when it
-   * can't (no right to the channel, no connection). Never completes exceptionally.
-   *
-   * @return whether hints will come
+   * Returns a stage that completes with true once the subscription is active. It completes with
+   * false if subscribing fails, for example without a connection or the ACL permission. It never
+   * completes exceptionally.
    */
   CompletionStage<Boolean> ready();
 
-  /** Ends the subscription. Idempotent, never blocks, never throws. */
+  /** Ends the subscription. It is idempotent, and never blocks or throws. */
   void close();
 }

@@ -7,16 +7,17 @@ package dev.paddock.spi;
 import java.util.List;
 
 /**
- * The answer to a {@link PermitRequest}. The process now holds {@code allowed} permits or those it
- * reported, whichever is more.
+ * The reply to a {@link PermitRequest}. The process now holds {@code allowed} permits or the number
+ * that it reported holding, whichever is greater.
  *
- * @param allowed it may start a load while fewer than this many run
- * @param permits the size in effect
+ * @param allowed the process may start a load while it is running fewer than this many
+ * @param permits the size of the limit in effect
  * @param processes how many processes use the limit; 0 if the store does not support load limits
- * @param againMillis when the answer may change without a notification
- * @param contended whether it must return unused permits immediately
- * @param foregroundWaiting whether callers wait in another process, so that no refresh may start
- * @param waits the tokens of the other processes
+ * @param againMillis the delay after which the reply may change without a notification
+ * @param contended whether the process must return unused permits immediately
+ * @param foregroundWaiting whether callers are waiting in another process, in which case no refresh
+ *     may start
+ * @param waits the {@link PermitRequest#waits()} tokens of the other processes
  */
 public record PermitReply(
     int allowed,

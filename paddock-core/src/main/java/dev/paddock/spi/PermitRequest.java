@@ -7,17 +7,18 @@ package dev.paddock.spi;
 import java.util.List;
 
 /**
- * A process's complete use of a load limit. It replaces the previous report and renews the lease.
+ * One process's report of the permits that it holds and needs under a load limit. It replaces the
+ * previous report and renews the lease on those permits.
  *
  * @param key identifies the limit
  * @param process identifies the process; 16 hexadecimal digits
- * @param sequence rises with each report; a repeated or overtaken report must be ignored
+ * @param sequence increases with each report; the store must ignore a repeated or older report
  * @param permits the size of the limit as this process has configured it
  * @param leaseMillis how long the report and the permits last
- * @param holding the permits it keeps, even if the store has no record of them; it returns all
- *     others
- * @param foreground the permits it needs so that no caller waits
- * @param wanted the permits it needs for refreshes too
+ * @param holding the permits that the process keeps, even if the store has no record of them; it
+ *     returns all others
+ * @param foreground the permits that it needs for loads with waiting callers
+ * @param wanted the permits that it needs in total, including background refreshes
  * @param waits alphanumeric tokens to pass on to other processes. Those that start with {@code F}
  *     concern only processes with refreshes
  * @param knownProcesses the number of processes it last saw; 0 if it is joining

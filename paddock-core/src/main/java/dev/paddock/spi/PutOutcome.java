@@ -4,12 +4,12 @@
  */
 package dev.paddock.spi;
 
-/** What became of a put. */
+/** The result of {@link FillStore#put}. */
 public enum PutOutcome {
-  /** Stored. */
+  /** The value was stored. */
   STORED,
-  /** The request arrived after its time; nothing was done. */
+  /** The request arrived after its deadline and had no effect. */
   TOO_LATE,
-  /** Not stored: the store refused the write (it is out of memory). */
+  /** The value was not stored, because the store is out of memory. */
   REFUSED
 }

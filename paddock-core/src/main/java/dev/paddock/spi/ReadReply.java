@@ -4,27 +4,23 @@
  */
 package dev.paddock.spi;
 
-/** What a plain read of a value found. */
+/** The result of {@link FillStore#read}. */
 public sealed interface ReadReply {
 
-  /** The reply that nothing is stored there. */
+  /** A shared instance of {@link Missing}. */
   ReadReply MISSING = new Missing();
 
-  /**
-   * A value whose header could be read. Whether it is fresh is for the reader to decide.
-   *
-   * @param entry what is stored
-   */
+  /** The key holds an entry with a valid header. The reader decides whether it is fresh. */
   record Found(StoredEntry entry) implements ReadReply {}
 
-  /** Nothing is stored there. */
+  /** The key does not exist. */
   record Missing() implements ReadReply {}
 
   /**
-   * Something is stored there that is no value of ours: foreign bytes, another version of the
-   * format, or another type of the store. It counts as a miss and is replaced by the next fill.
+   * The key holds data that Paddock cannot parse, such as foreign bytes, another version of the
+   * format or another Redis type. It counts as a miss, and the next fill replaces it.
    *
-   * @param reason what was wrong with it, without its contents
+   * @param reason what was wrong; it must not include the stored data
    */
   record Unreadable(String reason) implements ReadReply {}
 }

@@ -4,17 +4,16 @@
  */
 package dev.paddock.spi;
 
-/** Makes a store for one {@link dev.paddock.Paddock}. */
+/** Opens the store for one {@link dev.paddock.Paddock}. */
 @FunctionalInterface
 public interface StoreFactory {
   /**
-   * Connects and checks the store. May block, for no longer than the options' connect time-out.
+   * Connects to the store and checks that it is usable. It may block for up to {@link
+   * StoreOptions#connectTimeout()}.
    *
-   * @param environment clocks, timers, executor, randomness
-   * @param options what the store has to know
-   * @return a store that is ready
-   * @throws dev.paddock.StoreException if it can't be reached, refuses the credentials, or is of an
-   *     unsupported version
+   * @param environment the clocks, timers, executor and randomness that the store should use
+   * @throws dev.paddock.StoreException if the store is unreachable, rejects the credentials or is
+   *     not supported
    */
   FillStore open(Environment environment, StoreOptions options);
 }

@@ -11,10 +11,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name of one cached value in the store: {@code <prefix><cache name>:<key>} as bytes.
+ * The full key of a value in the store: {@code <prefix><cache name>:<key>} as bytes.
  *
- * <p>Immutable and thread-safe. Equal when the bytes are equal, so it serves as a map key; the hash
- * is computed once.
+ * <p>Instances are immutable and thread-safe. Two keys are equal if their bytes are equal.
  */
 public final class StoreKey {
   private final byte[] bytes;
@@ -27,33 +26,17 @@ public final class StoreKey {
     this.spaceLength = spaceLength;
   }
 
-  /**
-   * Makes a key of bytes, which are copied.
-   *
-   * @param bytes the whole name, prefix included
-   * @return the key
-   */
+  /** Creates a key from a copy of the given bytes, which include the prefix. */
   public static StoreKey of(byte[] bytes) {
     return new StoreKey(requireNonNull(bytes, "bytes").clone(), 0);
   }
 
-  /**
-   * Makes a key of text, as UTF-8.
-   *
-   * @param name the whole name, prefix included
-   * @return the key
-   */
+  /** Creates a key from the UTF-8 encoding of the given text, which includes the prefix. */
   public static StoreKey of(String name) {
     return new StoreKey(name.getBytes(UTF_8), 0);
   }
 
-  /**
-   * Makes a key of its space and the bytes that follow it.
-   *
-   * @param space what comes first, the same for all keys of a cache; see {@link #space()}
-   * @param rest what comes after
-   * @return the key
-   */
+  /** Creates a key from a cache's {@linkplain #space() key space} and the bytes that follow it. */
   public static StoreKey of(byte[] space, byte[] rest) {
     byte[] all = Arrays.copyOf(space, space.length + rest.length);
     System.arraycopy(rest, 0, all, space.length, rest.length);
@@ -61,20 +44,16 @@ public final class StoreKey {
   }
 
   /**
-   * Returns what the keys of its cache have in common, {@code <prefix><cache name>:}: whoever
-   * watches a space is told of changes to its keys. Does not count for equality.
+   * Returns the key space, {@code <prefix><cache name>:}, which all keys of a cache share. Change
+   * notifications are published per key space. It does not affect equality.
    *
-   * @return the beginning of the name, a copy; empty for a key that was made as a whole
+   * @return a copy of the bytes; empty if the key was created without a separate space
    */
   public byte[] space() {
     return Arrays.copyOf(bytes, spaceLength);
   }
 
-  /**
-   * Returns the bytes themselves, not a copy: the caller must not change them.
-   *
-   * @return the name as bytes
-   */
+  /** Returns the bytes of the key. The array is not a copy and must not be modified. */
   public byte[] bytes() {
     return bytes;
   }
@@ -90,8 +69,8 @@ public final class StoreKey {
   }
 
   /**
-   * Returns the name as text, for messages; bytes that are not UTF-8 show as U+FFFD, and control
-   * characters as an escape, so that a key can't write lines of its own into a log.
+   * Returns the key as text for messages. Malformed UTF-8 appears as U+FFFD, and control characters
+   * are escaped so that a key cannot forge log lines.
    */
   @Override
   public String toString() {

@@ -7,10 +7,10 @@ package dev.paddock.spi;
 import java.time.Duration;
 
 /**
- * What a store has to know from the builder.
+ * The timeouts that a builder passes to a store.
  *
- * @param connectTimeout how long opening the store may take
- * @param commandTimeout how long the engine waits for one command; a store may drop what it could
- *     not send by then
+ * @param connectTimeout the timeout for connecting
+ * @param commandTimeout the timeout of one command; a store may drop a command that it could not
+ *     send within this time
  */
 public record StoreOptions(Duration connectTimeout, Duration commandTimeout) {}

@@ -5,24 +5,19 @@
 package dev.paddock.spi;
 
 /**
- * Finds the store for a URI. Implementations are looked up by {@link java.util.ServiceLoader};
- * {@link dev.paddock.Paddock#connect(String)} takes the one that accepts the URI.
+ * Creates a {@link StoreFactory} for a URI. {@link dev.paddock.Paddock#connect(String)} finds
+ * providers with {@link java.util.ServiceLoader} and requires that exactly one accepts the URI.
  */
 public interface StoreProvider {
-  /**
-   * Tells whether this provider can open the URI, by its scheme.
-   *
-   * @param uri the URI
-   * @return true if it can
-   */
+  /** Returns whether this provider supports the URI's scheme. */
   boolean accepts(String uri);
 
   /**
-   * Makes a factory for the URI, without connecting.
+   * Creates a factory for the URI without connecting.
    *
-   * @param uri the URI, with user and password as it may have
-   * @return the factory
-   * @throws IllegalArgumentException if the URI is malformed; the message never holds the password
+   * @param uri the URI, which may contain credentials
+   * @throws IllegalArgumentException if the URI is malformed; the message must not contain the
+   *     password
    */
   StoreFactory factory(String uri);
 }

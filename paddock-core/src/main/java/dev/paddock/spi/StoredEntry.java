@@ -9,16 +9,19 @@ import static java.util.Objects.requireNonNull;
 import java.util.List;
 
 /**
- * One cached value as the store keeps it: a payload and what the protocol has to know about it.
+ * A cached value as the store keeps it: the encoded payload and its metadata.
  *
- * <p>All points in time are milliseconds of the <em>store's</em> clock. Immutable as long as nobody
- * changes the payload, which is not copied. Thread-safe.
+ * <p>All timestamps are in milliseconds on the <em>store's</em> clock. An entry is immutable and
+ * thread-safe, provided that nobody modifies the payload, which is not copied.
  */
 public final class StoredEntry {
-  /** The epoch of a value that no fill stored: one that was put, or was made stale by hand. */
+  /** The epoch of a value that was written by {@code put} or marked as stale by {@code expire}. */
   public static final long NO_EPOCH = 0;
 
-  /** Stands for tags that can't be read, for no tag is empty: whoever goes by tags loads anew. */
+  /**
+   * A placeholder for tags that could not be parsed. It contains the empty tag, which is otherwise
+   * invalid. A cache that uses tags reloads such an entry.
+   */
   public static final List<String> UNREADABLE_TAGS = List.of("");
 
   private final boolean negative;
@@ -34,18 +37,10 @@ public final class StoredEntry {
   private final byte[] payload;
 
   /**
-   * Makes an entry without tags.
+   * Creates an entry without tags. The accessors describe the parameters.
    *
-   * @param negative whether it says "there is no such value"; the payload is then empty
-   * @param compressed whether the payload is compressed
-   * @param softExpiryMillis until when it is fresh, store time; not negative
-   * @param loadStartMillis when its load began, store time; not negative
-   * @param loadMillis how long its load took; not negative
-   * @param epoch the epoch of the fill lease it was loaded under, or {@link #NO_EPOCH}
-   * @param seq the seq of that lease; not negative
-   * @param schemaVersion the user's version of the type; not negative
    * @param payload the encoded value, not copied
-   * @throws IllegalArgumentException if a number is negative
+   * @throws IllegalArgumentException if a number other than {@code epoch} is negative
    */
   public StoredEntry(
       boolean negative,
@@ -71,19 +66,11 @@ public final class StoredEntry {
   }
 
   /**
-   * Makes an entry.
+   * Creates an entry. The accessors describe the parameters.
    *
-   * @param negative whether it says "there is no such value"; the payload is then empty
-   * @param compressed whether the payload is compressed
-   * @param softExpiryMillis until when it is fresh, store time; not negative
-   * @param loadStartMillis when its load began, store time; not negative
-   * @param loadMillis how long its load took; not negative
-   * @param epoch the epoch of the fill lease it was loaded under, or {@link #NO_EPOCH}
-   * @param seq the seq of that lease; not negative
-   * @param schemaVersion the user's version of the type; not negative
-   * @param tags its tags; copied
+   * @param tags the tags, which are copied
    * @param payload the encoded value, not copied
-   * @throws IllegalArgumentException if a number is negative
+   * @throws IllegalArgumentException if a number other than {@code epoch} is negative
    */
   public StoredEntry(
       boolean negative,
@@ -164,89 +151,55 @@ public final class StoredEntry {
     return value;
   }
 
-  /**
-   * Tells whether this says that there is no such value in the source of truth.
-   *
-   * @return true for a negative entry
-   */
+  /** Returns whether this is a negative entry, which records that the source has no value. */
   public boolean negative() {
     return negative;
   }
 
-  /**
-   * Tells whether the payload is compressed.
-   *
-   * @return true if it has to be decompressed before it is decoded
-   */
+  /** Returns whether the payload must be decompressed before it is decoded. */
   public boolean compressed() {
     return compressed;
   }
 
-  /**
-   * Returns until when the value is fresh.
-   *
-   * @return milliseconds, store time
-   */
+  /** Returns the time at which the value becomes stale. */
   public long softExpiryMillis() {
     return softExpiryMillis;
   }
 
-  /**
-   * Returns when the load of this value began.
-   *
-   * @return milliseconds, store time
-   */
+  /** Returns the time at which the value's load started. */
   public long loadStartMillis() {
     return loadStartMillis;
   }
 
-  /**
-   * Returns how long the load of this value took.
-   *
-   * @return milliseconds
-   */
+  /** Returns how long the value's load took, in milliseconds. */
   public long loadMillis() {
     return loadMillis;
   }
 
-  /**
-   * Returns the epoch of the fill lease under which the value was loaded.
-   *
-   * @return 64 random bits, or {@link #NO_EPOCH}
-   */
+  /** Returns the epoch of the fill lease under which the value was loaded, or {@link #NO_EPOCH}. */
   public long epoch() {
     return epoch;
   }
 
   /**
-   * Returns the seq of that lease inside its epoch.
-   *
-   * @return 1 for the first lease of an epoch; 0 where there is no epoch
+   * Returns the number of that lease within its epoch, starting at 1, or 0 if there is no epoch.
    */
   public long seq() {
     return seq;
   }
 
-  /**
-   * Returns the version of the user's type that the payload was encoded with.
-   *
-   * @return the codec's schema version
-   */
+  /** Returns the {@link dev.paddock.Codec#schemaVersion()} with which the payload was encoded. */
   public int schemaVersion() {
     return schemaVersion;
   }
 
-  /**
-   * Returns the tags under which the value can be invalidated together with others.
-   *
-   * @return unmodifiable; empty for none
-   */
+  /** Returns the tags of the value as an unmodifiable list. */
   public List<String> tags() {
     return tags;
   }
 
   /**
-   * Returns the payload itself, not a copy: the caller must not change it.
+   * Returns the payload. The array is not a copy and must not be modified.
    *
    * @return the encoded value; empty for a negative entry, and for a value that encodes to nothing
    */
