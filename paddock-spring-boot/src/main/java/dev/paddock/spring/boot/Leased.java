@@ -12,19 +12,32 @@ import java.lang.annotation.Target;
 import org.springframework.aot.hint.annotation.Reflective;
 
 /**
- * Runs a method under a lease, so that it does not run twice at the same time in the fleet: for
- * scheduled jobs, beside {@code @Scheduled}. Works by a proxy, as Spring's own annotations do: on
- * methods of beans, called from outside. The lease is taken before a transaction begins and given
- * back after it has ended.
+ * Runs a Spring bean's method under a distributed lock, so that only one instance of the
+ * application runs it at a time. By default, a call is skipped if the lock is taken.
  *
- * <p>A lease can be lost while its method still runs. Where a second run would do damage, hand
- * {@link CurrentLease} to the resource, by its fencing token. While the store can't be asked the
- * method does not run, and the caller gets a {@link dev.paddock.StoreException}.
+ * <pre>
+ * &#64;Scheduled(cron = "0 0 3 * * *")
+ * &#64;Leased(value = "nightly-report", atLeastFor = "1m")
+ * public void report() {
+ *   reports.write(CurrentLease.get().orElseThrow().fencingToken());
+ * }
+ * </pre>
  *
- * <p>The lease is held until the work ends: until a returned future completes, a Kotlin {@code
- * suspend} function returns, or a subscription to a returned publisher ends. A method that no proxy
- * can intercept fails at startup. A lost lease is logged as a warning. Durations are written as
- * {@code 30s}, {@code 10m}, {@code PT1H}; placeholders work in all attributes.
+ * <p>The lock is a {@link dev.paddock.Lease}, which expires if its holder crashes. It is acquired
+ * before the method's transaction begins, renewed while the method runs, and released after the
+ * transaction ends. For asynchronous methods, it is held until the returned future completes, the
+ * subscription to the returned publisher ends, or the Kotlin {@code suspend} function returns.
+ *
+ * <p>A lease can be lost while the method is still running, which is logged as a warning. If a
+ * second run would do damage, pass the fencing token from {@link CurrentLease} to the resource, so
+ * that it can reject the former holder. If the lock store is unavailable, the method does not run,
+ * and the call fails with a {@link dev.paddock.StoreException}.
+ *
+ * <p>As with other Spring annotations, calls from the same object bypass the proxy and take no
+ * lock. A method that cannot be proxied, such as a private, static or final one, fails at startup.
+ *
+ * <p>Write durations as {@code 30s}, {@code 10m} or {@code PT1H}. All string attributes support
+ * property placeholders.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -32,72 +45,63 @@ import org.springframework.aot.hint.annotation.Reflective;
 @Reflective
 public @interface Leased {
   /**
-   * Returns the name of the lease.
-   *
-   * @return 1 to 200 characters with prefix and key; placeholders are replaced
+   * The name of the lock. The full name, including {@code paddock.leases.name-prefix} and the
+   * {@link #key}, must have 1 to 200 characters.
    */
   String value();
 
   /**
-   * Returns what is added to the name, after a colon.
-   *
-   * @return an expression (SpEL) about the arguments, {@code #region} for example; empty for
-   *     nothing
+   * A SpEL expression over the method's arguments, such as {@code #region}, that gives each value
+   * its own lock. Its text is appended to the name after a colon. The value must not be null, and
+   * must have a {@code toString()} that is the same in every JVM. By default, all calls share one
+   * lock.
    */
   String key() default "";
 
   /**
-   * Returns how long the lease lasts without its holder saying anything, and so how long others are
-   * kept out when the holder dies.
-   *
-   * @return a duration of 1 ms to 1 day; empty for {@code paddock.leases.lease-time}, 30 s
+   * How long the lease lasts without renewal, and so how long a crashed holder blocks others: 1 ms
+   * to 1 day. It defaults to {@code paddock.leases.lease-time}, which is 30 seconds unless set.
    */
   String leaseTime() default "";
 
   /**
-   * Returns for how long at most the lease is renewed while the method runs.
-   *
-   * @return a duration of 0 (never renewed) to 1 day; empty for {@code paddock.leases.renew-for}, 1
-   *     hour
+   * The total time for which the lease is renewed while the method runs: 0 to 1 day. A value below
+   * the {@link #leaseTime} turns renewal off. It defaults to {@code paddock.leases.renew-for},
+   * which is 1 hour unless set.
    */
   String renewFor() default "";
 
-  /**
-   * Returns how long to wait for another holder.
-   *
-   * @return a duration of 0 to 1 day
-   */
+  /** How long to wait for the lock if it is taken, before {@link #whenHeld} applies: 0 to 1 day. */
   String waitTime() default "0s";
 
   /**
-   * Returns for how long the lease is kept at least, although the method has ended. For a short job
-   * that all processes start by their own clocks: above the difference of those, and below the time
-   * between two runs.
-   *
-   * @return a duration of 0 to 1 day
+   * The minimum time for which others are kept out after the lock is acquired, even if the method
+   * returns sooner: 0 to 1 day. It keeps a short scheduled job from running again on an instance
+   * whose clock is behind. Choose a value above the clock difference between instances and below
+   * the job's interval.
    */
   String atLeastFor() default "0s";
 
   /**
-   * Returns what happens if another holds the lease.
-   *
-   * @return skip by default
+   * What happens if the lock is still taken after {@link #waitTime}. A method that returns a
+   * primitive value must use {@link WhenHeld#FAIL}.
    */
   WhenHeld whenHeld() default WhenHeld.SKIP;
 
   /**
-   * Returns whether losing the lease stops the work, by interrupting its thread or cancelling its
-   * future or subscription.
-   *
-   * @return false by default
+   * Whether losing the lease stops the work, by interrupting its thread or cancelling its future or
+   * subscription.
    */
   boolean interruptOnLoss() default false;
 
-  /** What happens to a call while another holds the lease. */
+  /** What happens to a call when the lock is taken. */
   enum WhenHeld {
-    /** It returns null, an empty {@code Optional}, an empty publisher or a future of null. */
+    /**
+     * The call is skipped. It returns null, an empty {@code Optional}, an empty publisher or a
+     * future of null.
+     */
     SKIP,
-    /** It throws a {@link dev.paddock.LeaseTimeoutException}. */
+    /** The call fails with a {@link dev.paddock.LeaseTimeoutException}. */
     FAIL
   }
 }

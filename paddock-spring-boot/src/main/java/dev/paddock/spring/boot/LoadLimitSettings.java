@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The properties {@code paddock.load-limits.<name>.*} of one {@link LoadLimit}. */
 public final class LoadLimitSettings {
-  /** Concurrent loads across all instances: 1 or more, required. */
+  /** Concurrent loads across all instances: 1 to 1000000, required. */
   private @Nullable Integer permits;
 
   /** When the permits of a dead instance expire: 100 ms to 1 minute, 3s by default. */

@@ -7,18 +7,34 @@ package dev.paddock.spring.boot;
 import dev.paddock.CacheBuilder;
 
 /**
- * Changes how caches are made: a bean of this type is called for each cache before it is built. It
- * is for what properties can't say, a fallback or a key format for example. Each option can be set
- * once, so one that a property sets can't be set here too. The builder has a key format for
- * Spring's keys unless a customizer sets one.
+ * A bean that sets cache options for which there is no property, such as a fallback or a key
+ * format.
+ *
+ * <pre>
+ * &#64;Bean
+ * PaddockCacheCustomizer fallback() {
+ *   return (name, builder) -&gt; {
+ *     if (name.equals("recommendations")) {
+ *       builder.otherwise(Otherwise.fallback(key -&gt; List.of()));
+ *     }
+ *   };
+ * }
+ * </pre>
+ *
+ * <p>It is called before each cache of {@link PaddockCacheManager} is built. It does not apply to
+ * caches adopted from a {@code RedisCacheManager}.
+ *
+ * <p>Each option can be set only once, so setting one that a {@code paddock.*} property has set
+ * throws {@link IllegalStateException}. Unless a customizer sets a key format, the cache uses
+ * Paddock's format for Spring keys.
  */
 @FunctionalInterface
 public interface PaddockCacheCustomizer {
   /**
-   * Sets options.
+   * Customizes one cache.
    *
    * @param name the name of the cache
-   * @param builder the builder, with the properties set
+   * @param builder the builder, with the {@code paddock.*} properties already applied
    */
   void customize(String name, CacheBuilder<Object, Object> builder);
 }

@@ -7,16 +7,25 @@ package dev.paddock.spring.boot;
 import dev.paddock.Paddock;
 
 /**
- * Changes how the application's {@link Paddock} is made: a bean of this type is called before it is
- * built, for listeners for example. Each option can be set once, so one that a property sets can't
- * be set here too.
+ * A bean that customizes the {@link Paddock.Builder}, for example to add a listener.
+ *
+ * <pre>
+ * &#64;Bean
+ * PaddockCustomizer hotKeyTracking(HotKeys hotKeys) {
+ *   return builder -&gt; builder.listener(hotKeys);
+ * }
+ * </pre>
+ *
+ * <p>It is called for the {@link Paddock} bean and for each instance that protects adopted caches,
+ * so it may run more than once.
+ *
+ * <p>Each option can be set only once. Do not set one that a {@code paddock.*} property sets, or
+ * {@code store}, {@code closeOnShutdown} or {@code startWithoutStore}, which the auto-configuration
+ * always sets. To change the store of the {@code Paddock} bean, define a {@link
+ * dev.paddock.spi.StoreFactory} bean instead.
  */
 @FunctionalInterface
 public interface PaddockCustomizer {
-  /**
-   * Sets options.
-   *
-   * @param builder the builder, with the store and the properties set
-   */
+  /** Customizes the builder before it connects. */
   void customize(Paddock.Builder builder);
 }

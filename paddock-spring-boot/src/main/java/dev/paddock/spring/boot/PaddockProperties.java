@@ -15,10 +15,14 @@ import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The properties {@code paddock.*}. Ranges and defaults are those of {@link
- * dev.paddock.CacheBuilder}, {@link dev.paddock.Paddock.Builder} and {@link
- * dev.paddock.LeaseOptions}; a value out of range, or a name that is none of these, stops the
- * start. Not thread-safe: bound once, when the application starts.
+ * The {@code paddock.*} configuration properties.
+ *
+ * <p>{@code paddock.defaults.*} applies to all caches, and {@code paddock.caches.<name>.*}
+ * overrides it for one. {@link dev.paddock.CacheBuilder}, {@link dev.paddock.Paddock.Builder} and
+ * {@link dev.paddock.LeaseOptions} explain the options, but some defaults differ in Spring; each
+ * property's description gives its own. An unknown property or an invalid value fails startup.
+ *
+ * <p>This class is not thread-safe. It is bound once, at startup.
  */
 @ConfigurationProperties(prefix = "paddock", ignoreUnknownFields = false)
 public final class PaddockProperties {
@@ -34,10 +38,10 @@ public final class PaddockProperties {
   /** Concurrent loads per process, over all caches: 1 or more, no limit by default. */
   private @Nullable Integer maxConcurrentLoads;
 
-  /** Loads of all caches waiting for a permit: 0 or more, 10000 by default. */
+  /** Maximum number of loads queued for a permit, over all caches: 0 or more, 10000 by default. */
   private @Nullable Integer maxQueuedLoads;
 
-  /** Also protect methods without sync = true: true by default. */
+  /** Protect Cacheable methods from stampedes even without sync = true: true by default. */
   private boolean protectAll = true;
 
   /** Fail at startup if Redis is unreachable: false by default. */
@@ -49,13 +53,13 @@ public final class PaddockProperties {
    */
   private Json json = Json.AUTO;
 
-  /** Settings of all caches that have none of their own. */
+  /** Default settings for all caches. */
   private final CacheSettings defaults = new CacheSettings();
 
-  /** Settings of single caches, by name. */
+  /** Settings of individual caches, by name. */
   private final Map<String, NamedCacheSettings> caches = new LinkedHashMap<>();
 
-  /** Leases, for the LeaseLock bean and for methods that are Leased. */
+  /** Settings of the LeaseLock bean and of methods annotated with Leased. */
   private final LeaseSettings leases = new LeaseSettings();
 
   /** Fleet-wide limits by name, each with permits and an optional lease-time: none by default. */
@@ -63,176 +67,100 @@ public final class PaddockProperties {
 
   @NestedConfigurationProperty private final OutboxSettings outbox = new OutboxSettings();
 
-  /** Makes properties with all defaults. */
+  /** Creates properties with all defaults. */
   public PaddockProperties() {}
 
-  /**
-   * Returns the setting.
-   *
-   * @return whether Paddock is used
-   */
+  /** Returns {@code enabled}. */
   public boolean isEnabled() {
     return enabled;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param enabled whether Paddock is used
-   */
+  /** Sets {@code enabled}. */
   public void setEnabled(boolean enabled) {
     this.enabled = enabled;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return how long connecting may take; null for the default
-   */
+  /** Returns {@code connect-timeout}, or null if it is not set. */
   public @Nullable Duration getConnectTimeout() {
     return connectTimeout;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param connectTimeout how long connecting may take; null for the default
-   */
+  /** Sets {@code connect-timeout}. */
   public void setConnectTimeout(@Nullable Duration connectTimeout) {
     this.connectTimeout = connectTimeout;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return how long one command may take; null for the default
-   */
+  /** Returns {@code command-timeout}, or null if it is not set. */
   public @Nullable Duration getCommandTimeout() {
     return commandTimeout;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param commandTimeout how long one command may take; null for the default
-   */
+  /** Sets {@code command-timeout}. */
   public void setCommandTimeout(@Nullable Duration commandTimeout) {
     this.commandTimeout = commandTimeout;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return whether the start fails while Redis can't be reached
-   */
+  /** Returns {@code require-redis}. */
   public boolean isRequireRedis() {
     return requireRedis;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param requireRedis whether the start fails while Redis can't be reached
-   */
+  /** Sets {@code require-redis}. */
   public void setRequireRedis(boolean requireRedis) {
     this.requireRedis = requireRedis;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return how many loads run at once; null for the default
-   */
+  /** Returns {@code max-concurrent-loads}, or null if it is not set. */
   public @Nullable Integer getMaxConcurrentLoads() {
     return maxConcurrentLoads;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param maxConcurrentLoads how many loads run at once; null for the default
-   */
+  /** Sets {@code max-concurrent-loads}. */
   public void setMaxConcurrentLoads(@Nullable Integer maxConcurrentLoads) {
     this.maxConcurrentLoads = maxConcurrentLoads;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return how many loads wait in line; null for the default
-   */
+  /** Returns {@code max-queued-loads}, or null if it is not set. */
   public @Nullable Integer getMaxQueuedLoads() {
     return maxQueuedLoads;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param maxQueuedLoads how many loads wait in line; null for the default
-   */
+  /** Sets {@code max-queued-loads}. */
   public void setMaxQueuedLoads(@Nullable Integer maxQueuedLoads) {
     this.maxQueuedLoads = maxQueuedLoads;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return whether methods are treated as if they said sync
-   */
+  /** Returns {@code protect-all}. */
   public boolean isProtectAll() {
     return protectAll;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param protectAll whether methods are treated as if they said sync
-   */
+  /** Sets {@code protect-all}. */
   public void setProtectAll(boolean protectAll) {
     this.protectAll = protectAll;
   }
 
-  /**
-   * Returns the setting.
-   *
-   * @return which library encodes values
-   */
+  /** Returns {@code json}. */
   public Json getJson() {
     return json;
   }
 
-  /**
-   * Changes the setting.
-   *
-   * @param json which library encodes values
-   */
+  /** Sets {@code json}. */
   public void setJson(Json json) {
     this.json = json;
   }
 
-  /**
-   * Returns the settings of all caches that have none of their own.
-   *
-   * @return the settings
-   */
+  /** Returns the default settings for all caches. */
   public CacheSettings getDefaults() {
     return defaults;
   }
 
-  /**
-   * Returns the settings of single caches.
-   *
-   * @return settings by the name of the cache
-   */
+  /** Returns the settings of individual caches, by name. */
   public Map<String, NamedCacheSettings> getCaches() {
     return caches;
   }
 
-  /**
-   * Returns the settings of leases.
-   *
-   * @return the settings
-   */
+  /** Returns the settings of distributed locks. */
   public LeaseSettings getLeases() {
     return leases;
   }
@@ -247,7 +175,7 @@ public final class PaddockProperties {
     return outbox;
   }
 
-  /** Which library makes JSON. */
+  /** The JSON library that encodes values. */
   public enum Json {
     /** Jackson 3 on Spring Boot 4, Jackson 2 on Spring Boot 3; the other one if that is missing. */
     AUTO,
@@ -257,45 +185,36 @@ public final class PaddockProperties {
     JACKSON2
   }
 
-  /** What a caller gets when waiting did not help; see {@link dev.paddock.Otherwise}. */
+  /** What a caller gets after waiting for {@code max-wait}. See {@link dev.paddock.Otherwise}. */
   public enum Otherwise {
     /** An exception. */
     FAIL,
-    /** The one degraded load that each lease allows beside its holder, else an exception. */
+    /**
+     * One caller per lease runs the method alongside the slow load. The others get an exception.
+     */
     LOAD_DEGRADED
   }
 
-  /** Settings of one cache beside those that caches may share. */
+  /** The settings of one cache, under {@code paddock.caches.<name>}. */
   public static final class NamedCacheSettings extends CacheSettings {
-    /**
-     * The types of the values, com.example.Post for example, for what the return types of methods
-     * do not say: none by default.
-     */
+    /** Value types that no method declares, such as com.example.Post: none by default. */
     private List<String> types = new ArrayList<>();
 
-    /** Makes settings with all defaults. */
+    /** Creates settings with all defaults. */
     public NamedCacheSettings() {}
 
-    /**
-     * Returns the types of the values beside those that methods return.
-     *
-     * @return names of types
-     */
+    /** Returns the names of the value types that no method declares. */
     public List<String> getTypes() {
       return types;
     }
 
-    /**
-     * Changes the types of the values.
-     *
-     * @param types names of types
-     */
+    /** Sets the names of the value types that no method declares. */
     public void setTypes(List<String> types) {
       this.types = types;
     }
   }
 
-  /** Settings of leases. */
+  /** The settings of distributed locks, under {@code paddock.leases}. */
   public static final class LeaseSettings {
     /** Lock store, such as etcd://host:2379: the application's Redis by default. */
     private @Nullable String uri;
@@ -306,7 +225,7 @@ public final class PaddockProperties {
     /** Longest time that a method's lock is renewed: 1 ms to 1 day, 1h by default. */
     private Duration renewFor = Duration.ofHours(1);
 
-    /** Prefix of the lock names of methods: empty by default. */
+    /** Prefix of the lock names of methods annotated with Leased: empty by default. */
     private String namePrefix = "";
 
     /** Label of this process in lease inspections: host:pid by default. */
@@ -315,119 +234,74 @@ public final class PaddockProperties {
     /** Epoch of fencing tokens, increased when changing the lease store: 0 to 127, 0 by default. */
     private int tokenEpoch;
 
-    /** Makes settings with all defaults. */
+    /** Creates settings with all defaults. */
     public LeaseSettings() {}
 
-    /**
-     * Returns the setting.
-     *
-     * @return the label of this process
-     */
+    /** Returns {@code holder}, or null if it is not set. */
     public @Nullable String getHolder() {
       return holder;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param holder the label of this process
-     */
+    /** Sets {@code holder}. */
     public void setHolder(@Nullable String holder) {
       this.holder = holder;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the epoch of fencing tokens
-     */
+    /** Returns {@code token-epoch}. */
     public int getTokenEpoch() {
       return tokenEpoch;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param tokenEpoch the epoch of fencing tokens
-     */
+    /** Sets {@code token-epoch}. */
     public void setTokenEpoch(int tokenEpoch) {
       this.tokenEpoch = tokenEpoch;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return where leases are kept; null for the default
-     */
+    /** Returns {@code uri}, or null if it is not set. */
     public @Nullable String getUri() {
       return uri;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param uri where leases are kept; null for the default
-     */
+    /** Sets {@code uri}. */
     public void setUri(@Nullable String uri) {
       this.uri = uri;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long a lease lasts
-     */
+    /** Returns {@code lease-time}. */
     public Duration getLeaseTime() {
       return leaseTime;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param leaseTime how long a lease lasts
-     */
+    /** Sets {@code lease-time}. */
     public void setLeaseTime(Duration leaseTime) {
       this.leaseTime = leaseTime;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return for how long at most it is renewed
-     */
+    /** Returns {@code renew-for}. */
     public Duration getRenewFor() {
       return renewFor;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param renewFor for how long at most it is renewed
-     */
+    /** Sets {@code renew-for}. */
     public void setRenewFor(Duration renewFor) {
       this.renewFor = renewFor;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return what names begin with
-     */
+    /** Returns {@code name-prefix}. */
     public String getNamePrefix() {
       return namePrefix;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param namePrefix what names begin with
-     */
+    /** Sets {@code name-prefix}. */
     public void setNamePrefix(String namePrefix) {
       this.namePrefix = namePrefix;
     }
   }
 
-  /** Settings that caches may share. */
+  /**
+   * The cache settings that are available under both {@code paddock.defaults} and {@code
+   * paddock.caches.<name>}.
+   */
   public static sealed class CacheSettings permits NamedCacheSettings {
     /** Enable the cache: true by default. */
     private @Nullable Boolean enabled;
@@ -438,13 +312,19 @@ public final class PaddockProperties {
     /** Stale-while-revalidate window: 0 to 10 years, 0 by default. */
     private @Nullable Duration serveStaleFor;
 
-    /** Stale window for failed or slow loads: 0 to 10 years, 0 by default. */
+    /**
+     * How long after its TTL a value is still served if its load fails or times out: 0 to 10 years,
+     * 0 by default.
+     */
     private @Nullable Duration failSafeFor;
 
     /** Never serve stale values: false by default. */
     private @Nullable Boolean alwaysFresh;
 
-    /** Largest random TTL reduction: 0 to 0.5, 0.1 by default (0 with Spring's TTL). */
+    /**
+     * Largest fraction by which a TTL is randomly shortened: 0 to 0.5, 0.1 by default (0 with
+     * Spring's TTL).
+     */
     private @Nullable Double jitter;
 
     /** Beta of probabilistic early refresh: 0 (never) to 10, 0 by default. */
@@ -456,19 +336,21 @@ public final class PaddockProperties {
     /** TTL of null results: 0 to 10 years, the shorter of 30s and the TTL by default. */
     private @Nullable Duration negativeTimeToLive;
 
-    /** Wait for another caller's load: 0 to 1 day, max-load-time by default. */
+    /** How long a caller waits for another caller's load: 0 to 1 day, max-load-time by default. */
     private @Nullable Duration maxWait;
 
-    /** Action after max-wait: fail or load-degraded, fail by default. */
+    /** What a caller gets after max-wait: fail or load-degraded, fail by default. */
     private @Nullable Otherwise otherwise;
 
-    /** Fill lease duration: 1 ms to 1 day, adaptive by default. */
+    /**
+     * Duration of the lease that lets one process load a key: 1 ms to 1 day, adaptive by default.
+     */
     private @Nullable Duration leaseTime;
 
-    /** The shortest lease: 1 ms to 1 day, 1s by default. */
+    /** Minimum duration of a fill lease: 1 ms to 1 day, 1s by default. */
     private @Nullable Duration leaseFloor;
 
-    /** The longest lease: 1 ms to 1 day, 5m by default. */
+    /** Maximum duration of a fill lease: 1 ms to 1 day, 5m by default. */
     private @Nullable Duration leaseCap;
 
     /** Renew the lease during a load: true by default. */
@@ -478,39 +360,42 @@ public final class PaddockProperties {
     private @Nullable Duration maxLoadTime;
 
     /**
-     * Wait before using a stale value; loads then run on another thread: 1 ms to 1 day, none by
-     * default.
+     * How long a caller with a stale value waits for a fresh one, with loads running on another
+     * thread: 1 ms to 1 day, none by default.
      */
     private @Nullable Duration softLoadTimeout;
 
     /**
-     * Wait for a caller's own load, which then runs on another thread: 1 ms to 1 day, none by
-     * default.
+     * How long a caller waits for its own load, which then runs on another thread: 1 ms to 1 day,
+     * none by default.
      */
     private @Nullable Duration hardLoadTimeout;
 
-    /** Failure backoff per key: 0 to 1 day, 0 by default. */
+    /** How long after a failed load no process retries the key: 0 to 1 day, 0 by default. */
     private @Nullable Duration coolDown;
 
     /** Time after an eviction in which loads are not stored: 0 to 1 day, 0 by default. */
     private @Nullable Duration holdOff;
 
-    /** Local TTL of values loaded in a Redis outage: 0 to 1 day, 5s by default. */
+    /**
+     * How long a process keeps values that it loads during a Redis outage: 0 to 1 day, 5s by
+     * default.
+     */
     private @Nullable Duration outageTimeToLive;
 
     /** Concurrent loads per process: 1 or more, no limit by default. */
     private @Nullable Integer maxConcurrentLoads;
 
-    /** Loads waiting for a permit: 0 or more, 1000 by default. */
+    /** Maximum number of loads queued for a permit: 0 or more, 1000 by default. */
     private @Nullable Integer maxQueuedLoads;
 
     /** Redis key prefix: 0 to 200 characters, Spring's prefix or empty by default. */
     private @Nullable String keyPrefix;
 
-    /** Compression threshold: 0 to 2 GB, never by default. */
+    /** Size above which values are compressed: 0 to 2 GB, never by default. */
     private @Nullable DataSize compressAbove;
 
-    /** Largest stored payload: 0 to 2 GB, 16MB by default. */
+    /** Maximum size of a stored value, before compression: 0 to 2 GB, 16MB by default. */
     private @Nullable DataSize maxValueSize;
 
     /** Values stored with another version are misses: 0 to 999999999, 0 by default. */
@@ -519,676 +404,380 @@ public final class PaddockProperties {
     /** Defer evictions to the commit and store only committed data: true by default. */
     private @Nullable Boolean transactionAware;
 
-    /** Protect the caches of a RedisCacheManager: true by default. */
+    /**
+     * Protect the caches of the application's RedisCacheManager from stampedes: true by default.
+     */
     private @Nullable Boolean adopt;
 
     /** Refresh on a background thread instead of a caller's: false by default. */
     private @Nullable Boolean backgroundRefresh;
 
-    /** Near cache size: 1 or more, none by default. */
+    /** Maximum number of entries in the near (L1) cache: 1 or more, none by default. */
     private @Nullable Long nearMaxEntries;
 
     /** Near cache TTL: 1 ms to 1 day, 5s by default. */
     private @Nullable Duration nearTimeToLive;
 
-    /** Longest delay of a clear in other processes: 0 to 1 hour, 1s by default. */
+    /**
+     * How long other processes may take to see a clear or a tag invalidation: 0 to 1 hour, 1s by
+     * default.
+     */
     private @Nullable Duration tagLag;
 
     /** Allowed clock skew between Redis servers: 0 to 1 hour, 100ms by default. */
     private @Nullable Duration tagSkew;
 
-    /** Name in paddock.load-limits: empty (none) by default. */
+    /** Name of the entry in paddock.load-limits that limits loads: empty (none) by default. */
     private @Nullable String loadLimit;
 
-    /** Failed writes kept for replay: 1 or more, 10000 by default. */
+    /** Maximum number of failed invalidations queued for replay: 1 or more, 10000 by default. */
     private @Nullable Integer maxQueuedInvalidations;
 
-    /** A queued write does not throw: false by default. */
+    /**
+     * Return normally from a failed write once its invalidation is queued for replay: false by
+     * default.
+     */
     private @Nullable Boolean returnWhenQueued;
 
-    /** Makes settings with all defaults. */
+    /** Creates settings with all defaults. */
     public CacheSettings() {}
 
-    /**
-     * Returns the setting.
-     *
-     * @return whether the cache is on; null for the default
-     */
+    /** Returns {@code enabled}, or null if it is not set. */
     public @Nullable Boolean getEnabled() {
       return enabled;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param enabled whether the cache is on; null for the default
-     */
+    /** Sets {@code enabled}. */
     public void setEnabled(@Nullable Boolean enabled) {
       this.enabled = enabled;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long a value is fresh, before jitter; null for the default
-     */
+    /** Returns {@code time-to-live}, or null if it is not set. */
     public @Nullable Duration getTimeToLive() {
       return timeToLive;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param timeToLive how long a value is fresh, before jitter; null for the default
-     */
+    /** Sets {@code time-to-live}. */
     public void setTimeToLive(@Nullable Duration timeToLive) {
       this.timeToLive = timeToLive;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long a value is kept after that, to be returned at once while one load in the
-     *     fleet refreshes it; null for the default
-     */
+    /** Returns {@code serve-stale-for}, or null if it is not set. */
     public @Nullable Duration getServeStaleFor() {
       return serveStaleFor;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param serveStaleFor how long a value is kept after that, to be returned at once while one
-     *     load in the fleet refreshes it; null for the default
-     */
+    /** Sets {@code serve-stale-for}. */
     public void setServeStaleFor(@Nullable Duration serveStaleFor) {
       this.serveStaleFor = serveStaleFor;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long a value is kept for callers whose load fails or takes too long; null for the
-     *     default
-     */
+    /** Returns {@code fail-safe-for}, or null if it is not set. */
     public @Nullable Duration getFailSafeFor() {
       return failSafeFor;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param failSafeFor how long a value is kept for callers whose load fails or takes too long;
-     *     null for the default
-     */
+    /** Sets {@code fail-safe-for}. */
     public void setFailSafeFor(@Nullable Duration failSafeFor) {
       this.failSafeFor = failSafeFor;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return whether callers wait for a fresh value although stale ones are kept; null for the
-     *     default
-     */
+    /** Returns {@code always-fresh}, or null if it is not set. */
     public @Nullable Boolean getAlwaysFresh() {
       return alwaysFresh;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param alwaysFresh whether callers wait for a fresh value although stale ones are kept; null
-     *     for the default
-     */
+    /** Sets {@code always-fresh}. */
     public void setAlwaysFresh(@Nullable Boolean alwaysFresh) {
       this.alwaysFresh = alwaysFresh;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the part by which a TTL is shortened at most, at random; null for the default
-     */
+    /** Returns {@code jitter}, or null if it is not set. */
     public @Nullable Double getJitter() {
       return jitter;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param jitter the part by which a TTL is shortened at most, at random; null for the default
-     */
+    /** Sets {@code jitter}. */
     public void setJitter(@Nullable Double jitter) {
       this.jitter = jitter;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how eagerly hits refresh a value before it expires, as the factor beta; null for the
-     *     default
-     */
+    /** Returns {@code early-refresh}, or null if it is not set. */
     public @Nullable Double getEarlyRefresh() {
       return earlyRefresh;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param earlyRefresh how eagerly hits refresh a value before it expires, as the factor beta;
-     *     null for the default
-     */
+    /** Sets {@code early-refresh}. */
     public void setEarlyRefresh(@Nullable Double earlyRefresh) {
       this.earlyRefresh = earlyRefresh;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the part of its TTL after which the next hit refreshes a value; null for the default
-     */
+    /** Returns {@code early-refresh-at}, or null if it is not set. */
     public @Nullable Double getEarlyRefreshAt() {
       return earlyRefreshAt;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param earlyRefreshAt the part of its TTL after which the next hit refreshes a value; null
-     *     for the default
-     */
+    /** Sets {@code early-refresh-at}. */
     public void setEarlyRefreshAt(@Nullable Double earlyRefreshAt) {
       this.earlyRefreshAt = earlyRefreshAt;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long it is remembered that a method returned null; null for the default
-     */
+    /** Returns {@code negative-time-to-live}, or null if it is not set. */
     public @Nullable Duration getNegativeTimeToLive() {
       return negativeTimeToLive;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param negativeTimeToLive how long it is remembered that a method returned null; null for the
-     *     default
-     */
+    /** Sets {@code negative-time-to-live}. */
     public void setNegativeTimeToLive(@Nullable Duration negativeTimeToLive) {
       this.negativeTimeToLive = negativeTimeToLive;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long a caller waits for the load of another; null for the default
-     */
+    /** Returns {@code max-wait}, or null if it is not set. */
     public @Nullable Duration getMaxWait() {
       return maxWait;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param maxWait how long a caller waits for the load of another; null for the default
-     */
+    /** Sets {@code max-wait}. */
     public void setMaxWait(@Nullable Duration maxWait) {
       this.maxWait = maxWait;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return what a caller gets when waiting did not help; null for the default
-     */
+    /** Returns {@code otherwise}, or null if it is not set. */
     public @Nullable Otherwise getOtherwise() {
       return otherwise;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param otherwise what a caller gets when waiting did not help; null for the default
-     */
+    /** Sets {@code otherwise}. */
     public void setOtherwise(@Nullable Otherwise otherwise) {
       this.otherwise = otherwise;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long the right to load lasts unless it is extended; null for the default
-     */
+    /** Returns {@code lease-time}, or null if it is not set. */
     public @Nullable Duration getLeaseTime() {
       return leaseTime;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param leaseTime how long the right to load lasts unless it is extended; null for the default
-     */
+    /** Sets {@code lease-time}. */
     public void setLeaseTime(@Nullable Duration leaseTime) {
       this.leaseTime = leaseTime;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the shortest lease; null for the default
-     */
+    /** Returns {@code lease-floor}, or null if it is not set. */
     public @Nullable Duration getLeaseFloor() {
       return leaseFloor;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param leaseFloor the shortest lease; null for the default
-     */
+    /** Sets {@code lease-floor}. */
     public void setLeaseFloor(@Nullable Duration leaseFloor) {
       this.leaseFloor = leaseFloor;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the longest lease; null for the default
-     */
+    /** Returns {@code lease-cap}, or null if it is not set. */
     public @Nullable Duration getLeaseCap() {
       return leaseCap;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param leaseCap the longest lease; null for the default
-     */
+    /** Sets {@code lease-cap}. */
     public void setLeaseCap(@Nullable Duration leaseCap) {
       this.leaseCap = leaseCap;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return whether the lease is extended while the load runs; null for the default
-     */
+    /** Returns {@code renewal}, or null if it is not set. */
     public @Nullable Boolean getRenewal() {
       return renewal;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param renewal whether the lease is extended while the load runs; null for the default
-     */
+    /** Sets {@code renewal}. */
     public void setRenewal(@Nullable Boolean renewal) {
       this.renewal = renewal;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return when a load is given up; null for the default
-     */
+    /** Returns {@code max-load-time}, or null if it is not set. */
     public @Nullable Duration getMaxLoadTime() {
       return maxLoadTime;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param maxLoadTime when a load is given up; null for the default
-     */
+    /** Sets {@code max-load-time}. */
     public void setMaxLoadTime(@Nullable Duration maxLoadTime) {
       this.maxLoadTime = maxLoadTime;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return after which time a caller takes the stale value at hand; loads then run on other
-     *     threads; null for the default
-     */
+    /** Returns {@code soft-load-timeout}, or null if it is not set. */
     public @Nullable Duration getSoftLoadTimeout() {
       return softLoadTimeout;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param softLoadTimeout after which time a caller takes the stale value at hand; loads then
-     *     run on other threads; null for the default
-     */
+    /** Sets {@code soft-load-timeout}. */
     public void setSoftLoadTimeout(@Nullable Duration softLoadTimeout) {
       this.softLoadTimeout = softLoadTimeout;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long a caller waits for its own load; loads then run on other threads; null for
-     *     the default
-     */
+    /** Returns {@code hard-load-timeout}, or null if it is not set. */
     public @Nullable Duration getHardLoadTimeout() {
       return hardLoadTimeout;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param hardLoadTimeout how long a caller waits for its own load; loads then run on other
-     *     threads; null for the default
-     */
+    /** Sets {@code hard-load-timeout}. */
     public void setHardLoadTimeout(@Nullable Duration hardLoadTimeout) {
       this.hardLoadTimeout = hardLoadTimeout;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return for how long after a failed load nobody in the fleet starts the next; null for the
-     *     default
-     */
+    /** Returns {@code cool-down}, or null if it is not set. */
     public @Nullable Duration getCoolDown() {
       return coolDown;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param coolDown for how long after a failed load nobody in the fleet starts the next; null
-     *     for the default
-     */
+    /** Sets {@code cool-down}. */
     public void setCoolDown(@Nullable Duration coolDown) {
       this.coolDown = coolDown;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return for how long after an eviction loaded values are returned but not stored; null for
-     *     the default
-     */
+    /** Returns {@code hold-off}, or null if it is not set. */
     public @Nullable Duration getHoldOff() {
       return holdOff;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param holdOff for how long after an eviction loaded values are returned but not stored; null
-     *     for the default
-     */
+    /** Sets {@code hold-off}. */
     public void setHoldOff(@Nullable Duration holdOff) {
       this.holdOff = holdOff;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long this process keeps what it loaded while Redis could not take it; null for
-     *     the default
-     */
+    /** Returns {@code outage-time-to-live}, or null if it is not set. */
     public @Nullable Duration getOutageTimeToLive() {
       return outageTimeToLive;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param outageTimeToLive how long this process keeps what it loaded while Redis could not take
-     *     it; null for the default
-     */
+    /** Sets {@code outage-time-to-live}. */
     public void setOutageTimeToLive(@Nullable Duration outageTimeToLive) {
       this.outageTimeToLive = outageTimeToLive;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how many loads run at once in this process; null for the default
-     */
+    /** Returns {@code max-concurrent-loads}, or null if it is not set. */
     public @Nullable Integer getMaxConcurrentLoads() {
       return maxConcurrentLoads;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param maxConcurrentLoads how many loads run at once in this process; null for the default
-     */
+    /** Sets {@code max-concurrent-loads}. */
     public void setMaxConcurrentLoads(@Nullable Integer maxConcurrentLoads) {
       this.maxConcurrentLoads = maxConcurrentLoads;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how many loads wait in line for that; null for the default
-     */
+    /** Returns {@code max-queued-loads}, or null if it is not set. */
     public @Nullable Integer getMaxQueuedLoads() {
       return maxQueuedLoads;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param maxQueuedLoads how many loads wait in line for that; null for the default
-     */
+    /** Sets {@code max-queued-loads}. */
     public void setMaxQueuedLoads(@Nullable Integer maxQueuedLoads) {
       this.maxQueuedLoads = maxQueuedLoads;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return what all keys of the cache begin with in Redis; null for the default
-     */
+    /** Returns {@code key-prefix}, or null if it is not set. */
     public @Nullable String getKeyPrefix() {
       return keyPrefix;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param keyPrefix what all keys of the cache begin with in Redis; null for the default
-     */
+    /** Sets {@code key-prefix}. */
     public void setKeyPrefix(@Nullable String keyPrefix) {
       this.keyPrefix = keyPrefix;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return payloads that are longer are compressed; null for the default
-     */
+    /** Returns {@code compress-above}, or null if it is not set. */
     public @Nullable DataSize getCompressAbove() {
       return compressAbove;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param compressAbove payloads that are longer are compressed; null for the default
-     */
+    /** Sets {@code compress-above}. */
     public void setCompressAbove(@Nullable DataSize compressAbove) {
       this.compressAbove = compressAbove;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the largest payload; larger loaded values are returned, not stored; null for the
-     *     default
-     */
+    /** Returns {@code max-value-size}, or null if it is not set. */
     public @Nullable DataSize getMaxValueSize() {
       return maxValueSize;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param maxValueSize the largest payload; larger loaded values are returned, not stored; null
-     *     for the default
-     */
+    /** Sets {@code max-value-size}. */
     public void setMaxValueSize(@Nullable DataSize maxValueSize) {
       this.maxValueSize = maxValueSize;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return the version of the values' types; stored values of another version are misses; null
-     *     for the default
-     */
+    /** Returns {@code schema-version}, or null if it is not set. */
     public @Nullable Integer getSchemaVersion() {
       return schemaVersion;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param schemaVersion the version of the values' types; stored values of another version are
-     *     misses; null for the default
-     */
+    /** Sets {@code schema-version}. */
     public void setSchemaVersion(@Nullable Integer schemaVersion) {
       this.schemaVersion = schemaVersion;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return whether evictions wait for the commit, and loads inside a transaction are stored only
-     *     where they read committed data; null for the default
-     */
+    /** Returns {@code transaction-aware}, or null if it is not set. */
     public @Nullable Boolean getTransactionAware() {
       return transactionAware;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param transactionAware whether evictions wait for the commit, and loads inside a transaction
-     *     are stored only where they read committed data; null for the default
-     */
+    /** Sets {@code transaction-aware}. */
     public void setTransactionAware(@Nullable Boolean transactionAware) {
       this.transactionAware = transactionAware;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return whether a cache of the application's RedisCacheManager is protected; null for the
-     *     default
-     */
+    /** Returns {@code adopt}, or null if it is not set. */
     public @Nullable Boolean getAdopt() {
       return adopt;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param adopt whether a cache of the application's RedisCacheManager is protected; null for
-     *     the default
-     */
+    /** Sets {@code adopt}. */
     public void setAdopt(@Nullable Boolean adopt) {
       this.adopt = adopt;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return whether refreshes run on a background thread; null for the default
-     */
+    /** Returns {@code background-refresh}, or null if it is not set. */
     public @Nullable Boolean getBackgroundRefresh() {
       return backgroundRefresh;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param backgroundRefresh whether refreshes run on a background thread; null for the default
-     */
+    /** Sets {@code background-refresh}. */
     public void setBackgroundRefresh(@Nullable Boolean backgroundRefresh) {
       this.backgroundRefresh = backgroundRefresh;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how many fresh values are kept in this process too; null for the default
-     */
+    /** Returns {@code near-max-entries}, or null if it is not set. */
     public @Nullable Long getNearMaxEntries() {
       return nearMaxEntries;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param nearMaxEntries how many fresh values are kept in this process too; null for the
-     *     default
-     */
+    /** Sets {@code near-max-entries}. */
     public void setNearMaxEntries(@Nullable Long nearMaxEntries) {
       this.nearMaxEntries = nearMaxEntries;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long such a value is kept there; null for the default
-     */
+    /** Returns {@code near-time-to-live}, or null if it is not set. */
     public @Nullable Duration getNearTimeToLive() {
       return nearTimeToLive;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param nearTimeToLive how long such a value is kept there; null for the default
-     */
+    /** Sets {@code near-time-to-live}. */
     public void setNearTimeToLive(@Nullable Duration nearTimeToLive) {
       this.nearTimeToLive = nearTimeToLive;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return how long after a clear other processes may still serve what was there before; null
-     *     for the default
-     */
+    /** Returns {@code tag-lag}, or null if it is not set. */
     public @Nullable Duration getTagLag() {
       return tagLag;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param tagLag how long after a clear other processes may still serve what was there before;
-     *     null for the default
-     */
+    /** Sets {@code tag-lag}. */
     public void setTagLag(@Nullable Duration tagLag) {
       this.tagLag = tagLag;
     }
 
-    /**
-     * Returns the setting.
-     *
-     * @return by how much the clocks of the servers of one Redis may differ; null for the default
-     */
+    /** Returns {@code tag-skew}, or null if it is not set. */
     public @Nullable Duration getTagSkew() {
       return tagSkew;
     }
 
-    /**
-     * Changes the setting.
-     *
-     * @param tagSkew by how much the clocks of the servers of one Redis may differ; null for the
-     *     default
-     */
+    /** Sets {@code tag-skew}. */
     public void setTagSkew(@Nullable Duration tagSkew) {
       this.tagSkew = tagSkew;
     }
