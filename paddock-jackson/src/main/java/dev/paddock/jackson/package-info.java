@@ -1,6 +1,4 @@
-/**
- * JSON for cached values, on Jackson 3: {@link dev.paddock.jackson.JacksonCodec} is all there is.
- */
+/** Stores cached values as JSON with Jackson 3. See {@link dev.paddock.jackson.JacksonCodec}. */
 @NullMarked
 package dev.paddock.jackson;
 

@@ -26,45 +26,50 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores values as JSON, by Jackson 2: records, classes with a constructor or setters, {@code
- * java.time}, {@link java.util.Optional}, enums, collections and maps of them.
+ * A {@link Codec} that stores values as JSON with Jackson 2.
  *
- * <p>What is read is always of the type that was named here; JSON never chooses a Java class. A
- * mapper with default typing is refused therefore. A base type whose subtypes are named by {@code
- * JsonTypeInfo} and {@code JsonSubTypes} works; name them by {@code Id.NAME} there, never by class.
+ * <pre>{@code
+ * Cache<Long, Post> posts = paddock.cache("posts", Jackson2Codec.of(Post.class)).build();
  *
- * <p>Codecs that are given no mapper are strict, because what does not fit is corrupt or of another
- * version, and then a miss is better than a value that is half made of defaults:
+ * Codec<List<Post>> lists = Jackson2Codec.of(new TypeReference<List<Post>>() {});
+ * }</pre>
+ *
+ * <p>It supports records, classes with a constructor or setters, {@code java.time}, {@link
+ * java.util.Optional}, enums, and collections and maps of these. Instances are immutable and
+ * thread-safe.
+ *
+ * <p><b>Types.</b> Values are always decoded as the type that you name. A mapper with default
+ * typing is rejected, because it would let stored JSON choose the class to instantiate. For
+ * polymorphic values, annotate the base type with {@code JsonSubTypes} and {@code JsonTypeInfo},
+ * using {@code Id.NAME} and never class names. Without these annotations, an instance of a subclass
+ * comes back as the declared class.
+ *
+ * <p><b>The default mapper</b> is strict, so that a payload that does not fit the type counts as a
+ * miss instead of producing a partly filled object:
  *
  * <ul>
- *   <li>Unknown properties are ignored, so that while a deployment rolls, the old version reads
- *       what the new one wrote.
- *   <li>A component of a record, or a constructor parameter, that is missing makes the payload
- *       unreadable, so the new version does not read what the old one wrote. To let it, declare the
- *       new component as an {@code Optional} (missing is then empty) or with {@code
- *       JsonProperty(isRequired = OptBoolean.FALSE)}. Properties set by setters can always be
- *       missing. Written nulls are read as null.
- *   <li>Numbers, text, booleans and enum constants are not converted into each other.
- *   <li>Offsets and zones of {@code java.time} are kept.
- *   <li>An object without any property is not encoded.
- *   <li>A field with a getter is read back, also if it is final and has no setter.
- *   <li>An object of a subclass comes back as one of the declared class, unless that names its
- *       subtypes.
+ *   <li>Unknown properties are ignored, so the old version of an application can read what the new
+ *       one wrote during a rolling deployment.
+ *   <li>A missing record component or constructor parameter makes the payload unreadable. To keep
+ *       reading old values after adding one, declare it as an {@code Optional} or annotate it with
+ *       {@code JsonProperty(isRequired = OptBoolean.FALSE)}. Properties with setters may always be
+ *       missing, and explicit nulls are read as null.
+ *   <li>Numbers, text, booleans and enum constants are not coerced into each other.
+ *   <li>Offsets and zones of {@code java.time} values are preserved.
+ *   <li>An object without properties cannot be encoded.
+ *   <li>A field with a getter is restored even if it is final and has no setter.
  * </ul>
  *
- * <p>A change of a type that Jackson can't see (the same property with another meaning) needs
- * another {@link #withSchemaVersion schema version}.
+ * <p>With the default mapper, the JSON is compatible with that of {@code paddock-jackson} (Jackson
+ * 3), so an application can switch between the two without emptying its cache.
  *
- * <p>Whatever the mapper, a payload that is empty, the JSON {@code null}, truncated, or followed by
- * anything but white space is refused, and so is a value that would be encoded as {@code null}, for
- * example an empty {@code Optional}: let the loader return null instead. Messages of exceptions and
- * of their causes name types and properties and never quote the value or the payload; messages of
- * Jackson are left out for that reason.
+ * <p>If a type changes in a way that Jackson cannot detect, such as a property with a new meaning,
+ * increase the {@linkplain #withSchemaVersion schema version}.
  *
- * <p>The codecs that are given no mapper write what those of {@code paddock-jackson} (Jackson 3)
- * write, so that an application can change from one to the other with its cache filled.
- *
- * <p>Immutable and thread-safe.
+ * <p><b>Errors.</b> With any mapper, decoding rejects a payload that is empty, truncated, the JSON
+ * {@code null}, or followed by anything but whitespace. Encoding rejects a value that would become
+ * {@code null}, such as an empty {@code Optional}; return null from the loader instead. Exception
+ * messages name types and properties but never quote data, so Jackson's own messages are omitted.
  *
  * @param <V> the type of the values
  */
@@ -86,40 +91,39 @@ public final class Jackson2Codec<V> implements Codec<V> {
   }
 
   /**
-   * Makes a codec for a class that has no type parameters.
+   * Creates a codec for a non-generic class, using the strict default mapper.
    *
    * @param <V> the type of the values
-   * @param type the class, for example of a record
    * @return a codec with schema version 0
-   * @throws IllegalArgumentException if the class is generic, is {@code Object}, or Jackson can't
-   *     read it
+   * @throws IllegalArgumentException if the class is generic or {@code Object}, or Jackson cannot
+   *     deserialize it
    */
   public static <V> Jackson2Codec<V> of(Class<V> type) {
     return of(StrictMapper.INSTANCE, type);
   }
 
   /**
-   * Makes a codec for any type: {@code Jackson2Codec.of(new TypeReference<List<Post>>() {})}.
+   * Creates a codec for a generic type, such as {@code List<Post>}, using the strict default
+   * mapper.
    *
    * @param <V> the type of the values
-   * @param type the type
    * @return a codec with schema version 0
-   * @throws IllegalArgumentException if the type is {@code Object}, or Jackson can't read it
+   * @throws IllegalArgumentException if the type is {@code Object}, or Jackson cannot deserialize
+   *     it
    */
   public static <V> Jackson2Codec<V> of(TypeReference<V> type) {
     return of(StrictMapper.INSTANCE, type);
   }
 
   /**
-   * Makes a codec with an application's own mapper, whose settings hold, except that trailing
-   * tokens are refused in any case.
+   * Creates a codec for a non-generic class, using your own mapper. The mapper's settings apply,
+   * except that trailing tokens are always rejected.
    *
    * @param <V> the type of the values
    * @param mapper the mapper, without default typing
-   * @param type the class, for example of a record
    * @return a codec with schema version 0
-   * @throws IllegalArgumentException if the mapper has default typing, the class is generic, is
-   *     {@code Object}, or Jackson can't read it
+   * @throws IllegalArgumentException if the mapper has default typing, the class is generic or
+   *     {@code Object}, or Jackson cannot deserialize it
    */
   public static <V> Jackson2Codec<V> of(ObjectMapper mapper, Class<V> type) {
     if (type.getTypeParameters().length > 0) {
@@ -134,15 +138,14 @@ public final class Jackson2Codec<V> implements Codec<V> {
   }
 
   /**
-   * Makes a codec for any type with an application's own mapper, whose settings hold, except that
-   * trailing tokens are refused in any case.
+   * Creates a codec for a generic type, using your own mapper. The mapper's settings apply, except
+   * that trailing tokens are always rejected.
    *
    * @param <V> the type of the values
    * @param mapper the mapper, without default typing
-   * @param type the type
    * @return a codec with schema version 0
    * @throws IllegalArgumentException if the mapper has default typing, the type is {@code Object},
-   *     or Jackson can't read it
+   *     or Jackson cannot deserialize it
    */
   public static <V> Jackson2Codec<V> of(ObjectMapper mapper, TypeReference<V> type) {
     return of(mapper, mapper.constructType(type));
@@ -197,12 +200,11 @@ public final class Jackson2Codec<V> implements Codec<V> {
   }
 
   /**
-   * Returns a codec that says that its payloads are of another version of the type. Raise it with
-   * each change of the type that the old version would misread; stored values of other versions
-   * count as missing.
+   * Returns a copy of this codec with another schema version. Stored values with a different
+   * version count as misses. Increase it whenever the type changes in a way that old or new code
+   * would misread.
    *
    * @param version 0 to 999,999,999
-   * @return a copy
    * @throws IllegalArgumentException if the version is out of range
    */
   public Jackson2Codec<V> withSchemaVersion(int version) {

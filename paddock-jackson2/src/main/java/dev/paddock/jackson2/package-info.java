@@ -1,6 +1,4 @@
-/**
- * JSON for cached values, on Jackson 2: {@link dev.paddock.jackson2.Jackson2Codec} is all there is.
- */
+/** Stores cached values as JSON with Jackson 2. See {@link dev.paddock.jackson2.Jackson2Codec}. */
 @NullMarked
 package dev.paddock.jackson2;
 
