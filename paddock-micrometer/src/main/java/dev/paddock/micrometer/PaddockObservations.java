@@ -24,32 +24,36 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes loads observations of Micrometer, and so spans where tracing is set up.
+ * Traces cache loads and waits as Micrometer observations, which become spans if tracing is set up.
  *
  * <pre>{@code
  * PaddockObservations observations = PaddockObservations.of(registry);
- * posts.get(42L, observations.observed("posts", Loader.of(repository::find)));
+ * Loader<Long, String> loader = Loader.of(id -> database.findTitle(id));
+ * String title = titles.get(42L, observations.observed("titles", loader));
  * }</pre>
  *
- * <p>An observation {@code paddock.loader} begins and ends with each run of a loader, on the thread
- * where that runs, and is current there meanwhile: what the loader observes, its query for
- * instance, becomes its child. Key values are of low cardinality and closed sets: {@code cache},
- * {@code leased}, {@code end} ({@code loaded}, {@code absent}, {@code failed}); never the key.
+ * <p>A wrapped loader records the following observations. Their key values have low cardinality and
+ * never include the cache key.
  *
- * <p>Each run of a bulk loader is one observation {@code paddock.bulk.loader}, with the key values
- * {@code cache} and {@code end} ({@code loaded}, {@code failed}).
+ * <ul>
+ *   <li>{@code paddock.loader} covers one run of a loader. It is current while the loader runs, so
+ *       the loader's own observations, such as a query, become its children. Its key values are
+ *       {@code cache}, {@code leased} and {@code end} ({@code loaded}, {@code absent} or {@code
+ *       failed}).
+ *   <li>{@code paddock.bulk.loader} covers one run of a bulk loader. Its key values are {@code
+ *       cache} and {@code end} ({@code loaded} or {@code failed}).
+ *   <li>{@code paddock.waiter} covers a caller's wait for another caller's load or for a load
+ *       permit. Its key values are {@code cache} and {@code end} ({@code answered}, {@code failed},
+ *       {@code timed_out} or {@code cancelled}). Waits of bulk reads are not observed, but {@link
+ *       PaddockMetrics} still times them.
+ * </ul>
  *
- * <p>Its parent is what is current on that thread: for a blocking call that is what the caller has.
- * If nothing is current there, because the loader runs on the executor (asynchronous calls,
- * refreshes in the background, load time-outs), it is what was current where the loader was
- * wrapped, which may have ended by then. So wrap a loader where the cache is called. One that is
- * wrapped once for all calls has no such parent, if it is wrapped where nothing is current.
+ * <p>Wrap the loader each time you call the cache, because wrapping captures the current
+ * observation. That observation becomes the parent of a wait. It is also the parent of a load if
+ * the loader's thread has no current observation, as is usual on Paddock's executor, even if it has
+ * ended by then.
  *
- * <p>A caller that waits for the load of another caller or process, instead of running its own
- * loader, has an observation {@code paddock.waiter} for that time, with the key values {@code
- * cache} and {@code end} ({@code answered}, {@code failed}, {@code timed_out}, {@code cancelled}).
- * Its parent is what was current where the loader was wrapped. Waits of bulk reads are not
- * observed, only counted and timed by {@link PaddockMetrics}. Thread-safe.
+ * <p>This class is thread-safe.
  *
  * @since 0.1.0
  */
@@ -64,25 +68,17 @@ public final class PaddockObservations {
     this.registry = registry;
   }
 
-  /**
-   * Makes one.
-   *
-   * @param registry takes the observations
-   * @return what wraps loaders
-   */
+  /** Creates an instance that records its observations in the given registry. */
   public static PaddockObservations of(ObservationRegistry registry) {
     return new PaddockObservations(requireNonNull(registry, "registry"));
   }
 
   /**
-   * Wraps a loader.
+   * Wraps a loader so that its loads and its caller's waits are observed.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param cache the name of the cache, for the key value of that name
-   * @param loader the loader; an {@link AsyncLoader} stays one, and its observation ends with its
-   *     stage
-   * @return a loader that does the same and is observed
+   * @param cache the name of the cache, used as the {@code cache} key value
+   * @param loader the loader; an {@link AsyncLoader} stays asynchronous, and its observation ends
+   *     when its stage completes
    */
   public <K, V> Loader<K, V> observed(String cache, Loader<K, V> loader) {
     requireNonNull(cache, "cache");
@@ -153,14 +149,11 @@ public final class PaddockObservations {
   }
 
   /**
-   * Wraps a bulk loader.
+   * Wraps a bulk loader so that its loads are observed.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   * @param cache the name of the cache, for the key value of that name
-   * @param loader the loader; an {@link AsyncBulkLoader} stays one, and its observation ends with
-   *     its stage
-   * @return a loader that does the same and is observed
+   * @param cache the name of the cache, used as the {@code cache} key value
+   * @param loader the loader; an {@link AsyncBulkLoader} stays asynchronous, and its observation
+   *     ends when its stage completes
    * @since 0.1.0
    */
   public <K, V> BulkLoader<K, V> observedBulk(String cache, BulkLoader<K, V> loader) {

@@ -1,8 +1,9 @@
 /**
- * Paddock's events as meters and observations of Micrometer: {@link
- * dev.paddock.micrometer.PaddockMetrics} makes the meters, {@link
- * dev.paddock.micrometer.PaddockObservations} the observations, and a dashboard and alert rules lie
- * beside them as resources.
+ * Metrics and tracing with Micrometer. {@link dev.paddock.micrometer.PaddockMetrics} turns events
+ * into meters, and {@link dev.paddock.micrometer.PaddockObservations} traces loads.
+ *
+ * <p>This package also contains a Grafana dashboard, {@code grafana-dashboard.json}, and Prometheus
+ * alert rules, {@code prometheus-alerts.yaml}.
  */
 @NullMarked
 package dev.paddock.micrometer;

@@ -1,5 +1,5 @@
-# Alert rules for Paddock's meters. Thresholds are where most would want to look: change them to yours.
-# What to do about each: docs/reference/metrics-and-events.md of Paddock.
+# Prometheus alert rules for Paddock. Adjust the thresholds to your traffic.
+# Paddock's docs/reference/metrics-and-events.md explains each meter and what to do about it.
 groups:
   - name: paddock
     rules:
@@ -9,7 +9,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} has no answers from Redis; it loads without protection across processes"
+          summary: "Redis is not responding to {{ $labels.instance }}: its circuit breaker is open and it loads keys independently"
 
       - alert: PaddockStoreFailing
         expr: sum by (job, cache) (rate(paddock_store_failed_total[5m])) > 1
@@ -17,7 +17,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "More than one command a second of cache {{ $labels.cache }} fails"
+          summary: "More than one Redis command per second is failing for cache {{ $labels.cache }}"
 
       - alert: PaddockLoadsFailing
         expr: |
@@ -27,7 +27,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "More than a tenth of the loads of cache {{ $labels.cache }} fail or hang"
+          summary: "More than 10% of the loads of cache {{ $labels.cache }} fail or exceed maxLoadTime"
 
       - alert: PaddockWaitsTimingOut
         expr: sum by (job, cache) (rate(paddock_wait_seconds_count{end="timed_out"}[5m])) > 0.1
@@ -35,7 +35,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Callers of cache {{ $labels.cache }} wait for longer than they may"
+          summary: "Callers of cache {{ $labels.cache }} are timing out while waiting for a load"
 
       - alert: PaddockCallersFailing
         expr: sum by (job, cache) (rate(paddock_degraded_total{how="failed"}[5m])) > 0.1
@@ -53,7 +53,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "More than one in twenty fill leases of cache {{ $labels.cache }} is lost while its load runs"
+          summary: "More than 5% of the fill leases of cache {{ $labels.cache }} are lost during their load"
 
       - alert: PaddockDuplicateLoads
         expr: sum by (job, cache) (rate(paddock_load_duplicate_total[15m])) > 0.1
@@ -61,7 +61,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Loads of cache {{ $labels.cache }} run beside others of the same key"
+          summary: "Cache {{ $labels.cache }} is running duplicate loads of the same key"
 
       - alert: PaddockFillsInvalidated
         expr: |
@@ -71,7 +71,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Keys of cache {{ $labels.cache }} are invalidated faster than they are loaded"
+          summary: "More than 20% of the values loaded by cache {{ $labels.cache }} are invalidated before they can be stored"
 
       - alert: PaddockFillsRefused
         expr: sum by (job, cache) (rate(paddock_fill_total{outcome="refused"}[5m])) > 0
@@ -79,7 +79,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Redis has no memory for the values of cache {{ $labels.cache }}"
+          summary: "Redis is out of memory and rejects the values of cache {{ $labels.cache }}"
 
       - alert: PaddockLoadsRefused
         expr: sum by (job, cache) (rate(paddock_load_refused_total[5m])) > 0
@@ -87,25 +87,25 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Loads of cache {{ $labels.cache }} are refused: as many run and wait as may"
+          summary: "A load limit is rejecting loads of cache {{ $labels.cache }}"
 
       - alert: PaddockLeasesLost
         expr: sum by (job) (increase(paddock_lease_lost_total{reason=~"ran_out|taken|held_too_long"}[15m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Leases are lost while their holders still work under them"
+          summary: "A distributed lock was lost before its holder released it"
 
       - alert: PaddockReplayOverflow
         expr: sum by (job, cache) (increase(paddock_invalidation_replay_total{outcome="overflow"}[15m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "The replay queue of cache {{ $labels.cache }} overflowed"
+          summary: "The queue of failed invalidations of cache {{ $labels.cache }} overflowed"
 
       - alert: PaddockOutboxLagging
         expr: max by (job, outbox) (paddock_outbox_age_seconds) > 30
         labels:
           severity: warning
         annotations:
-          summary: "Outbox {{ $labels.outbox }} has undelivered invalidations"
+          summary: "Outbox {{ $labels.outbox }} has invalidations that have been undelivered for more than 30 seconds"
