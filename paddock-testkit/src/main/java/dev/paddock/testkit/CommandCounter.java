@@ -21,10 +21,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the commands that clients send to a server, as the server itself sees them: by MONITOR, so
- * without what scripts do inside.
+ * Counts the commands that clients send to a real server, using MONITOR. Commands that run inside
+ * scripts are not counted.
  *
- * <p>Thread-safe. It has one thread and one connection of its own, which it does not count.
+ * <p>This class is thread-safe. It uses one thread and two connections, whose commands are not
+ * counted either.
  *
  * @since 0.1.0
  */
@@ -56,11 +57,10 @@ public final class CommandCounter implements AutoCloseable {
   }
 
   /**
-   * Begins to count; commands that the server gets after this returns are counted.
+   * Starts counting the commands that the server receives after this method returns.
    *
    * @param server the server; its {@link RedisServerProcess#console()} is not counted
-   * @param clientAddresses more clients to leave out, see {@link RedisCommands#clientAddress()}
-   * @return the counter
+   * @param clientAddresses other clients to exclude; see {@link RedisCommands#clientAddress()}
    */
   public static CommandCounter on(RedisServerProcess server, String... clientAddresses) {
     Set<String> leftOut = new HashSet<>(Arrays.asList(clientAddresses));
@@ -75,10 +75,9 @@ public final class CommandCounter implements AutoCloseable {
   }
 
   /**
-   * Returns the counts so far. It waits for the monitor to catch up: what the server had executed
-   * before this call is in.
+   * Returns the counts, including every command that the server executed before this call.
    *
-   * @return how often, by the command's name in capitals; subcommands are not told apart
+   * @return the counts by upper-case command name; subcommands are not distinguished
    * @throws IllegalStateException if the connection was lost, or the monitor does not catch up
    */
   public Map<String, Long> counts() {
@@ -91,17 +90,12 @@ public final class CommandCounter implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the sum of the counts.
-   *
-   * @return how many commands
-   * @throws IllegalStateException as {@link #counts()} does
-   */
+  /** Returns the sum of the {@link #counts()}. */
   public long total() {
     return counts().values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Begins to count anew, at the commands that the server gets from now on. */
+  /** Resets the counts to zero. */
   public void reset() {
     sync();
     lock.lock();
@@ -182,7 +176,7 @@ public final class CommandCounter implements AutoCloseable {
     }
   }
 
-  /** Ends the counting. Idempotent. */
+  /** Stops counting. Calling it again has no effect. */
   @Override
   public void close() {
     lock.lock();

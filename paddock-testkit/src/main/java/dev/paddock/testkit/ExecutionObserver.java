@@ -8,26 +8,23 @@ import dev.paddock.redis.RedisReplyException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees what an {@link InMemoryRedis} executes for its clients, in the order of execution: for
- * checks that must not depend on what clients are told.
+ * Observes the client requests that an {@link InMemoryRedis} executes, in execution order. Use it
+ * for assertions that must not depend on which replies reach the clients.
  *
  * @since 0.1.0
  */
 public interface ExecutionObserver {
   /**
-   * A request has arrived and is executed next. Runs on the thread that executes it, under no lock;
+   * Called just before a request is executed. It runs on the executing thread, without a lock, and
    * must not block.
-   *
-   * @param request the request
    */
   void before(RedisRequest request);
 
   /**
-   * It has been executed.
+   * Called after a request was executed.
    *
-   * @param request the request
-   * @param reply as the server gives it: {@code byte[]}, {@link String}, {@link Long}, a list of
-   *     these, or null for nil or an error
+   * @param reply a {@code byte[]}, {@link String}, {@link Long} or a list of these; null for nil or
+   *     an error
    * @param error the error; null if there was none
    */
   void after(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error);

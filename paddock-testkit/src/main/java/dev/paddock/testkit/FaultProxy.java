@@ -22,16 +22,25 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A TCP proxy on the loopback interface that spoils what passes: it delays, swallows, refuses and
- * breaks.
+ * A TCP proxy on the loopback interface that injects network faults. It can delay or drop traffic,
+ * and refuse or break connections.
  *
- * <p><em>Up</em> is from the client to the server, <em>down</em> is back. A setting counts at once,
- * for connections that are open and for later ones; of bytes on their way a delay is that of the
- * moment they arrived. Bytes that were swallowed are gone, so what follows them on that connection
- * makes no sense to the receiver: after a black hole, {@link #healByCut()} or {@link
- * #healByReset()}.
+ * <pre>{@code
+ * try (RedisServerProcess server = RedisServerProcess.start();
+ *     FaultProxy proxy = FaultProxy.to(server.port());
+ *     Paddock paddock = Paddock.connect(proxy.uri())) {
+ *   proxy.blackHoleDown(true); // Redis now appears to hang
+ *   proxy.healByReset();
+ * }
+ * }</pre>
  *
- * <p>It works on real time, with two threads for each direction of a connection. Thread-safe.
+ * <p><em>Up</em> is from the client to the server, and <em>down</em> is the reverse. Delays and
+ * black holes apply immediately to both open and new connections, but bytes already in the proxy
+ * keep their earlier delay. Dropped bytes corrupt the rest of a connection's stream, so end a black
+ * hole with {@link #healByCut()} or {@link #healByReset()}.
+ *
+ * <p>The proxy runs in real time, with two threads per direction of each connection. It is
+ * thread-safe.
  *
  * @since 0.1.0
  */
@@ -78,8 +87,7 @@ public final class FaultProxy implements AutoCloseable {
   /**
    * Starts a proxy on a free port.
    *
-   * @param targetPort where on the loopback interface the server listens
-   * @return the proxy
+   * @param targetPort the server's port on the loopback interface
    */
   // Closed by the object that is returned.
   @SuppressWarnings("resource")
@@ -94,20 +102,12 @@ public final class FaultProxy implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the port of the proxy.
-   *
-   * @return where clients connect
-   */
+  /** Returns the port that clients connect to. */
   public int port() {
     return listener.getLocalPort();
   }
 
-  /**
-   * Returns the URI of a Redis server behind the proxy.
-   *
-   * @return {@code redis://127.0.0.1:port}
-   */
+  /** Returns the proxy's address as a Redis URI, {@code redis://127.0.0.1:port}. */
   public String uri() {
     return "redis://127.0.0.1:" + port();
   }
@@ -130,29 +130,17 @@ public final class FaultProxy implements AutoCloseable {
     faults.down.delayNanos = delay.toNanos();
   }
 
-  /**
-   * Swallows what clients send: requests are lost, and nobody is told.
-   *
-   * @param on whether it does
-   */
+  /** Sets whether everything that clients send is silently dropped. */
   public void blackHoleUp(boolean on) {
     faults.up.blackHole = on;
   }
 
-  /**
-   * Swallows what the server sends: replies are lost, and nobody is told.
-   *
-   * @param on whether it does
-   */
+  /** Sets whether everything that the server sends is silently dropped. */
   public void blackHoleDown(boolean on) {
     faults.down.blackHole = on;
   }
 
-  /**
-   * Closes each new connection at once; those that are open go on.
-   *
-   * @param on whether it does
-   */
+  /** Sets whether new connections are reset immediately. Open connections are not affected. */
   public void refuse(boolean on) {
     refusing = on;
   }
@@ -162,7 +150,7 @@ public final class FaultProxy implements AutoCloseable {
     open().forEach(link -> link.end(true));
   }
 
-  /** Ends all open connections in order (FIN). What was on its way is lost. */
+  /** Closes all open connections gracefully (FIN). Bytes still in the proxy are lost. */
   public void cut() {
     open().forEach(link -> link.end(false));
   }
@@ -172,7 +160,7 @@ public final class FaultProxy implements AutoCloseable {
     return List.copyOf(links);
   }
 
-  /** Lifts every fault that has been set; open connections stay. */
+  /** Removes all faults and keeps open connections. */
   public void heal() {
     refusing = false;
     for (Direction direction : Arrays.asList(faults.up, faults.down)) {
@@ -182,14 +170,14 @@ public final class FaultProxy implements AutoCloseable {
   }
 
   /**
-   * Resets all open connections, and lifts every fault for new ones only. With {@link #heal()} and
-   * then {@link #reset()}, what was to be swallowed may pass between the two.
+   * Resets all open connections and removes all faults for new ones. Unlike {@link #heal()}
+   * followed by {@link #reset()}, it lets no traffic through on the old connections in between.
    */
   public void healByReset() {
     retire(true);
   }
 
-  /** As {@link #healByReset()}, but ends the connections in order (FIN). */
+  /** Like {@link #healByReset()}, but closes the connections gracefully (FIN). */
   public void healByCut() {
     retire(false);
   }
@@ -202,16 +190,12 @@ public final class FaultProxy implements AutoCloseable {
     links.stream().filter(link -> link.followed.retired).forEach(link -> link.end(abruptly));
   }
 
-  /**
-   * Counts open connections.
-   *
-   * @return how many clients are connected through the proxy
-   */
+  /** Returns the number of open client connections. */
   public int connections() {
     return links.size();
   }
 
-  /** Ends all connections and listens no more. Idempotent. */
+  /** Closes all connections and stops listening. Calling it again has no effect. */
   @Override
   public void close() {
     closed = true;

@@ -12,22 +12,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link FillStoreTck} needs besides the stores it tests: a server that nobody else uses, and
- * time.
+ * Connects {@link FillStoreTck} to the store under test. It supplies a dedicated server and control
+ * over time.
  *
  * @since 0.1.0
  */
 public interface FillStoreHarness extends AutoCloseable {
 
-  /**
-   * Returns clocks, timers and executor of the test's own machine.
-   *
-   * @return always the same
-   */
+  /** Returns the test's own environment, which must be the same instance on every call. */
   Environment environment();
 
   /**
-   * Opens a store, as another process would: over a connection of its own.
+   * Opens a store with its own connection, as another process would.
    *
    * @param clientEnvironment that process's clocks, timers and executor
    * @return the store, which the suite closes
@@ -35,15 +31,14 @@ public interface FillStoreHarness extends AutoCloseable {
   FillStore open(Environment clientEnvironment);
 
   /**
-   * Returns a way to the server's raw keys and settings.
-   *
-   * @return always the same
+   * Returns a console for the server's raw keys and settings, which must be the same instance on
+   * every call.
    */
   RedisConsole console();
 
   /**
-   * Tells whether the server knows REPLICAOF. The servers of a cluster refuse it: there, the server
-   * of a slot is a primary always, and a replica sends its clients on instead of refusing writes.
+   * Returns whether the server supports {@code REPLICAOF}. Cluster nodes do not, and their replicas
+   * redirect writes instead of rejecting them.
    *
    * @return true unless overridden
    */
@@ -51,34 +46,27 @@ public interface FillStoreHarness extends AutoCloseable {
     return true;
   }
 
-  /**
-   * Lets time go on, the server's included.
-   *
-   * @param atLeast by how much at least
-   */
+  /** Lets at least the given time pass, including on the server's clock. */
   void passTime(Duration atLeast);
 
   /**
-   * Waits for a stage, for as long as a slow machine may need.
+   * Waits for a stage and returns its result, with a timeout that is generous enough for a slow
+   * machine.
    *
-   * @param <T> the type of its result
-   * @param stage what to wait for
-   * @return its result
-   * @throws java.util.concurrent.CompletionException if it completes exceptionally
-   * @throws AssertionError if it does not complete
+   * @throws java.util.concurrent.CompletionException if the stage fails
+   * @throws AssertionError on timeout
    */
   <T extends @Nullable Object> T await(CompletionStage<T> stage);
 
   /**
-   * Waits until something holds, for as long as a slow machine may need.
+   * Waits until a condition holds, with a timeout that is generous enough for a slow machine.
    *
-   * @param what for the message
-   * @param condition what to wait for
-   * @throws AssertionError if it does not come true
+   * @param what describes the condition in the failure message
+   * @throws AssertionError on timeout
    */
   void awaitUntil(String what, BooleanSupplier condition);
 
-  /** Frees what the harness has opened. */
+  /** Closes the resources that the harness opened. */
   @Override
   void close();
 }

@@ -23,14 +23,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Paddock} on a store in memory: for unit tests of code that uses caches.
+ * A {@link Paddock} on an in-memory Redis, for unit tests of code that uses caches. It runs the
+ * real engine and Lua scripts without a server.
  *
- * <p>The store is an {@link InMemoryRedis}, which behaves as a server does, scripts included. On
- * real time everything works as in production, without a server. In virtual time nothing becomes
- * stale until the test advances the {@link #environment()}; a blocking call goes through {@link
- * #call}, an asynchronous one needs {@link VirtualEnvironment#run()} to get anywhere.
+ * <pre>{@code
+ * try (InMemoryPaddock fleet = InMemoryPaddock.virtual(1)) {
+ *   Cache<Long, String> titles = fleet.paddock().cache("titles", Codecs.string()).build();
+ *   fleet.call(() -> titles.get(42L, id -> "old"));
  *
- * <p>Thread-safe, as far as {@link VirtualEnvironment} is. Closing it closes all that it gave out.
+ *   fleet.environment().advance(Duration.ofMinutes(6)); // past the default TTL
+ *
+ *   String title = fleet.call(() -> titles.get(42L, id -> "new")); // "new"
+ * }
+ * }</pre>
+ *
+ * <p>With {@link #create()}, it runs in real time, and you call caches as in production. With
+ * {@link #virtual}, time passes only when the test advances the {@link #environment()}. You must
+ * then wrap blocking calls in {@link #call}, and drive asynchronous ones with {@link
+ * VirtualEnvironment#run()}.
+ *
+ * <p>This class is thread-safe, within the limits of {@link VirtualEnvironment}. Closing it closes
+ * every {@code Paddock} that it created.
  *
  * @since 0.1.0
  */
@@ -56,29 +69,26 @@ public final class InMemoryPaddock implements AutoCloseable {
   }
 
   /**
-   * Makes one on real time. Commands have 30 seconds, so that a slow machine fails no test.
-   *
-   * @return a Paddock with an empty store
+   * Creates an instance with an empty store that runs in real time. The command timeout is 30
+   * seconds, so that a slow machine does not fail tests.
    */
   public static InMemoryPaddock create() {
     return new InMemoryPaddock(RealTimeEnvironment.create());
   }
 
   /**
-   * Makes one in virtual time.
+   * Creates an instance with an empty store that runs in virtual time.
    *
-   * @param seed decides everything random
-   * @return a Paddock with an empty store
+   * @param seed the seed for all random choices, such as TTL jitter
    */
   public static InMemoryPaddock virtual(long seed) {
     return new InMemoryPaddock(new VirtualEnvironment(seed));
   }
 
   /**
-   * Makes a factory that opens stores on a server in memory, each over a connection of its own.
+   * Returns a factory that opens stores on an in-memory server, each with its own connection.
    *
-   * @param redis the server
-   * @param client a name for the connections, see {@link InMemoryRedis#connect}
+   * @param client a name for the connections; see {@link InMemoryRedis#connect}
    * @return a factory for {@link Paddock.Builder#store(StoreFactory)}
    */
   public static StoreFactory storeOn(InMemoryRedis redis, String client) {
@@ -100,19 +110,14 @@ public final class InMemoryPaddock implements AutoCloseable {
     return RedisFillStore.open(redis.connect(client, environment), environment, options);
   }
 
-  /**
-   * Returns the Paddock under test.
-   *
-   * @return always the same
-   */
+  /** Returns the {@code Paddock} under test, which is the same instance on every call. */
   public Paddock paddock() {
     return paddock;
   }
 
   /**
-   * Opens one more Paddock on the same store, as another process of the fleet would.
-   *
-   * @return a Paddock, closed with this
+   * Opens another {@code Paddock} on the same store, to simulate another process. It is closed with
+   * this object.
    */
   public Paddock newProcess() {
     String client = "process-" + processes.incrementAndGet();
@@ -126,20 +131,15 @@ public final class InMemoryPaddock implements AutoCloseable {
     return another;
   }
 
-  /**
-   * Returns the server in memory: to look at its keys, or to make it fail.
-   *
-   * @return always the same
-   */
+  /** Returns the in-memory server, for inspecting keys or injecting faults. */
   public InMemoryRedis redis() {
     return redis;
   }
 
   /**
-   * Returns the environment, to let time go on.
+   * Returns the virtual environment, for advancing time.
    *
-   * @return always the same
-   * @throws IllegalStateException if this runs on real time
+   * @throws IllegalStateException if this instance runs in real time
    */
   public VirtualEnvironment environment() {
     if (environment == null) {
@@ -149,14 +149,14 @@ public final class InMemoryPaddock implements AutoCloseable {
   }
 
   /**
-   * Makes a blocking call. In virtual time it runs on another thread while this one runs what the
-   * call waits for; time stands still, so a call that waits for time to go on never returns.
+   * Runs a blocking cache call and returns its result. In real time, it simply calls the body.
    *
-   * @param <T> the type of the result
-   * @param body makes the call
-   * @return its result
-   * @throws Exception what it throws
-   * @throws AssertionError if it has not returned after 30 seconds of real time
+   * <p>In virtual time, the body runs on another thread while this thread runs the tasks that it
+   * waits for. The clock does not advance, so a call that waits for a timeout cannot finish.
+   *
+   * @throws Exception if the body throws it
+   * @throws AssertionError in virtual time, if the body has not returned after 30 seconds of real
+   *     time
    */
   public <T extends @Nullable Object> T call(Callable<T> body) throws Exception {
     if (environment == null) {
@@ -189,7 +189,7 @@ public final class InMemoryPaddock implements AutoCloseable {
     }
   }
 
-  /** Closes every Paddock that came from here. Idempotent. */
+  /** Closes every {@code Paddock} that this object created. Calling it again has no effect. */
   @Override
   public void close() {
     for (Paddock each : opened) {

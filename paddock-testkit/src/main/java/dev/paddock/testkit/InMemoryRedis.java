@@ -43,29 +43,43 @@ import org.jspecify.annotations.Nullable;
 import org.luaj.vm2.Prototype;
 
 /**
- * A model of one Redis server in memory, which runs the very scripts that a real one runs.
+ * An in-memory model of one Redis server that runs Paddock's real Lua scripts and can inject
+ * faults. Most tests get one from {@link InMemoryPaddock#redis()}.
  *
- * <p>It has the commands that Paddock's scripts use and the ways in which a server refuses them:
- * wrong types, out of memory (which, as on a real server, only the first write of a script meets),
- * read-only replica, scripts flushed, channels denied. A script may touch only keys that were
- * announced, and those must be of one slot, as in a cluster. Numbers become text by C's rules; what
- * can't be imitated is a number joined to a string by {@code ..}, and the order of strings with
- * bytes above 127, which depends on a real server's locale too. Scripts must avoid both.
+ * <pre>{@code
+ * try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
+ *   fleet.redis().setOutOfMemory(true);
+ *   fleet.redis().setInterceptor(request -> RequestFate.NOT_SENT);
+ * }
+ * }</pre>
  *
- * <p>The clock is the environment's wall clock plus {@link #stepClock what the test adds}.
+ * <p>It implements the commands that Paddock's scripts use, and their errors: wrong types, out of
+ * memory, a read-only replica, a flushed script cache and denied channels. As on a real server,
+ * only a script's first write can fail for lack of memory. As on a cluster, a script may access
+ * only its declared keys, which must share a slot. Its clock is the environment's wall clock plus
+ * any {@linkplain #stepClock offset}.
  *
- * <p>As a {@link RedisConsole} it also knows, as far as tests need them, CONFIG SET maxmemory (any
- * limit but 0 is reached) and maxmemory-policy, CLIENT PAUSE, ACL SETUSER with resetchannels and
- * allchannels, REPLICAOF, SCRIPT, and KEYS with a prefix. INFO knows the sections server and
- * memory.
+ * <p>Two things differ from a real server, so scripts must avoid them: concatenating a number to a
+ * string with {@code ..}, and ordering strings that contain bytes above 127.
  *
- * <p>As a {@link RedisTransport} it is one client's connection; {@link #connect} makes more. A
- * request reaches the server at once and the reply comes through the environment's executor, never
- * on the calling thread, unless a {@link RequestInterceptor} decides otherwise. As a {@link
- * RedisConsole} it is an operator's connection, which nobody intercepts or counts.
+ * <p>As a {@link RedisTransport}, this object is one client connection, and {@link #connect} opens
+ * more. Requests execute immediately and replies arrive through the environment's executor, unless
+ * a {@link RequestInterceptor} delays or drops them.
  *
- * <p>Thread-safe; each command and each script is atomic. No interceptor, subscriber or stage runs
- * under a lock.
+ * <p>As a {@link RedisConsole}, it is an administrative connection that is neither intercepted nor
+ * counted. The console also supports basic forms of these commands:
+ *
+ * <ul>
+ *   <li>{@code CONFIG SET maxmemory}, where any limit other than 0 counts as reached, and {@code
+ *       CONFIG SET maxmemory-policy}
+ *   <li>{@code ACL SETUSER} with {@code resetchannels} or {@code allchannels}
+ *   <li>{@code KEYS} with {@code *} wildcards
+ *   <li>{@code INFO server} and {@code INFO memory}
+ *   <li>{@code CLIENT PAUSE}, {@code REPLICAOF} and {@code SCRIPT}
+ * </ul>
+ *
+ * <p>This class is thread-safe, and each command and script is atomic. Interceptors, subscribers
+ * and stages never run under its lock.
  *
  * @since 0.1.0
  */
@@ -103,9 +117,9 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private volatile boolean shardedChannels;
 
   /**
-   * Makes an empty server and a first connection to it.
+   * Creates an empty server with one connection.
    *
-   * @param environment gives the server its clock, and its connection timers and executor
+   * @param environment supplies the server's clock, and the timers and executor of that connection
    */
   public InMemoryRedis(Environment environment) {
     this.environment = requireNonNull(environment, "environment");
@@ -123,9 +137,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   /**
    * Opens another connection.
    *
-   * @param client a name for it, which {@link RedisRequest#client()} shows; the first one's is "1"
-   * @param clientEnvironment gives it timers and executor
-   * @return the connection
+   * @param client its name in {@link RedisRequest#client()}; the first connection is named "1"
+   * @param clientEnvironment supplies its timers and executor
    */
   public RedisTransport connect(String client, Environment clientEnvironment) {
     Connection connection = new Connection(client, clientEnvironment);
@@ -138,28 +151,24 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return connection;
   }
 
-  /**
-   * Sets who decides the fate of requests from now on.
-   *
-   * @param decider by default every request is delivered
-   */
+  /** Sets the interceptor for all later requests. By default, every request is delivered. */
   public void setInterceptor(RequestInterceptor decider) {
     interceptor = requireNonNull(decider, "decider");
   }
 
   /**
-   * Sets who watches the server execute what clients sent.
+   * Sets an observer of the requests that the server executes.
    *
-   * @param watching null for nobody, which is the default
+   * @param watching the observer, or null for none, which is the default
    */
   public void setObserver(@Nullable ExecutionObserver watching) {
     observer = watching;
   }
 
   /**
-   * Steps the server's clock.
+   * Moves the server's clock.
    *
-   * @param by how far; negative for backwards
+   * @param by the amount; negative moves the clock back
    */
   public void stepClock(Duration by) {
     clockOffsetMillis.addAndGet(by.toMillis());
@@ -201,44 +210,31 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /**
-   * Makes the server run out of memory, or have enough again.
-   *
-   * @param full true to refuse commands that may take memory
-   */
+  /** Sets whether the server is out of memory, and so rejects commands that may allocate. */
   public void setOutOfMemory(boolean full) {
     outOfMemory = full;
   }
 
-  /**
-   * Makes the server a replica that takes no writes, or a primary again.
-   *
-   * @param replica true to refuse writes
-   */
+  /** Sets whether the server rejects writes, as a read-only replica does. */
   public void setReadOnly(boolean replica) {
     readOnly = replica;
   }
 
-  /**
-   * Tells whether the server takes no writes.
-   *
-   * @return what {@link #setReadOnly} and REPLICAOF have said last
-   */
+  /** Returns whether the server rejects writes, after {@link #setReadOnly} or {@code REPLICAOF}. */
   public boolean isReadOnly() {
     return readOnly;
   }
 
   /**
-   * Denies clients the right to channels, or gives it back. Those subscribed already stay so.
-   *
-   * @param denied true to refuse publishing and subscribing
+   * Sets whether clients lack the ACL permission to publish and subscribe. Existing subscriptions
+   * remain.
    */
   public void setChannelsDenied(boolean denied) {
     channelsDenied = denied;
   }
 
   /**
-   * Makes hints travel by sharded channels, as in a cluster.
+   * Sets whether notifications use sharded pub/sub, as on a cluster.
    *
    * @param sharded false by default
    */
@@ -246,7 +242,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     shardedChannels = sharded;
   }
 
-  /** Forgets all scripts, as SCRIPT FLUSH and a restart do. */
+  /** Clears the script cache, as {@code SCRIPT FLUSH} does. */
   public void scriptFlush() {
     lock.lock();
     try {
@@ -256,12 +252,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Forgets all keys. */
+  /** Deletes all keys. */
   public void flushAll() {
     command("FLUSHALL");
   }
 
-  /** Breaks all connections: what is under way fails with an unknown outcome. */
+  /** Simulates the loss of all connections. Requests in progress fail with an unknown outcome. */
   public void dropConnections() {
     List<Connection> all;
     lock.lock();
@@ -273,7 +269,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     all.forEach(connection -> connection.failPending("the connection was lost"));
   }
 
-  /** All keys as they were at one moment. */
+  /** A snapshot of the server's keys, from {@link InMemoryRedis#save()}. */
   public static final class Saved {
     private final RedisKeyspace keys;
     private final String runId;
@@ -284,11 +280,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /**
-   * Saves all keys, for a {@link #restart(Saved)} that is to find them.
-   *
-   * @return the keys as they are now
-   */
+  /** Takes a snapshot of all keys, for {@link #restart(Saved)} or {@link #resume}. */
   public Saved save() {
     lock.lock();
     try {
@@ -298,22 +290,21 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Restarts with all keys kept, as a server does that writes each change to its disk. */
+  /** Simulates a restart that keeps all keys, as with full persistence. */
   public void restart() {
     restart(save());
   }
 
-  /** Restarts without any key, as a server without persistence does. */
+  /** Simulates a restart that loses all keys, as without persistence. */
   public void restartEmpty() {
     restart(new Saved(new RedisKeyspace(), ""));
   }
 
   /**
-   * Restarts with the keys of some earlier moment: a new run id, no uptime, no scripts, and all
-   * connections broken. Clients subscribe again by themselves. Requests that are still on their way
-   * reach the new run, as those do that a client library sends again after a reconnect.
-   *
-   * @param saved the keys that it finds
+   * Simulates a restart from a snapshot. The server gets a new run ID, its uptime and script cache
+   * are reset, and all connections break. Subscriptions stay in effect, as if clients had
+   * resubscribed. Delayed requests reach the restarted server, like those that a client resends
+   * after reconnecting.
    */
   public void restart(Saved saved) {
     lock.lock();
@@ -330,10 +321,10 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /**
-   * Goes on as the server that was saved, with its keys and under its run id: so a server that took
-   * long to prepare can be had again at once. Uptime, scripts and connections stay as they are.
+   * Restores the keys and run ID of a snapshot without a restart, so that tests can reuse a state
+   * that is slow to prepare. Uptime, scripts and connections are unchanged.
    *
-   * @param saved what another server, or this one, has been saved as
+   * @param saved a snapshot of this or another server
    */
   public void resume(Saved saved) {
     lock.lock();
@@ -383,12 +374,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     };
   }
 
-  /**
-   * Looks at one key.
-   *
-   * @param key the key
-   * @return what it holds now; null if there is nothing
-   */
+  /** Returns the current state of a key, or null if it does not exist. */
   public @Nullable KeyState state(StoreKey key) {
     lock.lock();
     try {
@@ -409,9 +395,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /**
-   * Tells what clients sent and the server executed: not what scripts did inside.
-   *
-   * @return how often, by the command's name in capitals
+   * Returns how often the server executed each client command, by upper-case name. Commands inside
+   * scripts are not counted.
    */
   public Map<String, Long> commandCounts() {
     lock.lock();
@@ -422,7 +407,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Begins to count anew. */
+  /** Resets the command counts to zero. */
   public void resetCommandCounts() {
     lock.lock();
     try {
@@ -432,11 +417,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /**
-   * Tells how many subscriptions there are.
-   *
-   * @return subscriptions of all clients to all channels
-   */
+  /** Returns the number of subscriptions across all clients and channels. */
   public int subscriptionCount() {
     lock.lock();
     try {
@@ -785,7 +766,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return own.subscribeToAll(channel, onMessage);
   }
 
-  /** Closes the first connection; the server and other connections go on. Idempotent. */
+  /** Closes the first connection. The server and other connections keep working. */
   @Override
   public void close() {
     own.close();

@@ -10,12 +10,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a key of a server held when somebody looked.
+ * A snapshot of one Redis key.
  *
  * @param type {@code "string"}, {@code "hash"}, or another of Redis's types
  * @param string the value of a string, as Latin-1 text (a character for each byte), else null
  * @param fields the fields of a hash by name, as Latin-1 text, else empty
- * @param ttlMillis how long it will live; -1 if for ever
+ * @param ttlMillis the remaining TTL; -1 if the key does not expire
  * @since 0.1.0
  */
 public record KeyState(

@@ -11,63 +11,50 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link LeaseStoreTck} needs besides the stores it tests: servers that nobody else uses, and
- * time.
+ * Connects {@link LeaseStoreTck} to the store under test. It supplies dedicated servers and control
+ * over time.
  *
  * @since 0.1.0
  */
 public interface LeaseStoreHarness extends AutoCloseable {
 
   /**
-   * Opens a store, as another process would: over connections of its own.
+   * Opens a store with its own connections, as another process would.
    *
    * @return the store, which the suite closes
    */
   LeaseStore open();
 
   /**
-   * Returns a lease time that is over soon: as short as the store allows, and long enough that a
-   * slow machine gets a few operations done.
-   *
-   * @return the time
+   * Returns a lease time for expiry tests. It should be as short as the store allows, but long
+   * enough for a few operations on a slow machine.
    */
   Duration shortLease();
 
-  /**
-   * Tells whether time passes by itself.
-   *
-   * @return false in virtual time
-   */
+  /** Returns true in real time, and false in virtual time. */
   boolean isRealTime();
 
-  /**
-   * Lets time go on, the servers' included.
-   *
-   * @param atLeast by how much at least
-   */
+  /** Lets at least the given time pass, including on the servers' clocks. */
   void passTime(Duration atLeast);
 
   /**
-   * Waits for a stage, for as long as a slow machine may need.
+   * Waits for a stage and returns its result, with a timeout that is generous enough for a slow
+   * machine.
    *
-   * @param <T> the type of its result
-   * @param stage what to wait for
-   * @return its result
-   * @throws java.util.concurrent.CompletionException if it completes exceptionally
-   * @throws AssertionError if it does not complete
+   * @throws java.util.concurrent.CompletionException if the stage fails
+   * @throws AssertionError on timeout
    */
   <T extends @Nullable Object> T await(CompletionStage<T> stage);
 
   /**
-   * Waits until something holds, for as long as a slow machine may need.
+   * Waits until a condition holds, with a timeout that is generous enough for a slow machine.
    *
-   * @param what for the message
-   * @param condition what to wait for
-   * @throws AssertionError if it does not come true
+   * @param what describes the condition in the failure message
+   * @throws AssertionError on timeout
    */
   void awaitUntil(String what, BooleanSupplier condition);
 
-  /** Frees what the harness has opened. */
+  /** Closes the resources that the harness opened. */
   @Override
   void close();
 }

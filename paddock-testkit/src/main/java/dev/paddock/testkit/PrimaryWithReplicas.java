@@ -9,11 +9,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A real primary and its replicas, each a {@link RedisServerProcess} on a free port of the loopback
- * interface. Nothing watches over them: a primary that dies stays dead, see {@link SentinelGroup}
- * for one that is replaced.
+ * Starts a real Redis primary with replicas for a test, each a {@link RedisServerProcess}. There is
+ * no automatic failover; for that, use {@link SentinelGroup}.
  *
- * <p>Thread-safe. {@link #close()} ends all servers.
+ * <p>This class is thread-safe. {@link #close()} stops all servers.
  *
  * @since 0.1.0
  */
@@ -23,26 +22,20 @@ public final class PrimaryWithReplicas implements AutoCloseable {
   private PrimaryWithReplicas() {}
 
   /**
-   * Starts the servers that {@link RedisServerProcess#start(String...)} would start, and waits
-   * until the replicas are in sync.
+   * Starts the servers, and waits until the replicas are in sync.
    *
-   * @param replicas how many replicas; at least 1
-   * @param settings added to the command line of each server
-   * @return the servers
-   * @throws IllegalStateException if one does not come up, with its log, or they do not get in sync
+   * @param replicas the number of replicas; at least 1
+   * @param settings additional command-line arguments for each server
+   * @throws IllegalStateException if a server fails to start or to synchronize
    */
   public static PrimaryWithReplicas start(int replicas, String... settings) {
     return start(List.of(RedisServerProcess.chosen().toString()), replicas, settings);
   }
 
   /**
-   * Starts servers by a command of one or more words, and waits until the replicas are in sync.
+   * Like {@link #start(int, String...)}, with a custom command.
    *
    * @param command as for {@link RedisServerProcess#start(List, String...)}
-   * @param replicas how many replicas; at least 1
-   * @param settings added to the command line of each server
-   * @return the servers
-   * @throws IllegalStateException if one does not come up, with its log, or they do not get in sync
    */
   public static PrimaryWithReplicas start(List<String> command, int replicas, String... settings) {
     if (replicas < 1) {
@@ -66,26 +59,19 @@ public final class PrimaryWithReplicas implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the server that was started as the primary.
-   *
-   * @return always the same, whatever has become of it
-   */
+  /** Returns the server that was started as the primary, regardless of its current role. */
   public RedisServerProcess primary() {
     return servers.get(0);
   }
 
-  /**
-   * Returns the servers that were started as replicas.
-   *
-   * @return always the same, whatever has become of them
-   */
+  /** Returns the servers that were started as replicas, regardless of their current roles. */
   public List<RedisServerProcess> replicas() {
     return List.copyOf(servers.subList(1, servers.size()));
   }
 
   /**
-   * Waits until each replica has what the primary has by now, and the primary knows.
+   * Waits until every replica has caught up with the primary's current data, and the primary
+   * reports it as online.
    *
    * @throws IllegalStateException if that takes more than a minute
    */
@@ -109,7 +95,7 @@ public final class PrimaryWithReplicas implements AutoCloseable {
         () -> ReplicationInfo.of(primary()).replicasOnline() >= replicas().size());
   }
 
-  /** Ends all servers. Idempotent. */
+  /** Stops all servers. Calling it again has no effect. */
   @Override
   public void close() {
     servers.forEach(RedisServerProcess::close);

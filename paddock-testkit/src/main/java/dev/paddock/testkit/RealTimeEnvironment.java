@@ -17,10 +17,10 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The JVM's own clocks and randomness, with one timer thread and an executor of daemon threads: for
- * tests of a store without a Paddock around it.
+ * An {@link Environment} in real time, for testing a store without a {@code Paddock}. It uses the
+ * system clocks, one timer thread and an executor of daemon threads.
  *
- * <p>Thread-safe. {@link #close()} ends its threads.
+ * <p>This class is thread-safe. {@link #close()} stops its threads.
  *
  * @since 0.1.0
  */
@@ -36,11 +36,7 @@ public final class RealTimeEnvironment implements Environment {
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  /**
-   * Makes an environment; its threads start when they are needed.
-   *
-   * @return the environment
-   */
+  /** Creates an environment, whose threads start on demand. */
   public static RealTimeEnvironment create() {
     return new RealTimeEnvironment();
   }

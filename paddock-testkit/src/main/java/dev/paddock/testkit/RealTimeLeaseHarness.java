@@ -15,8 +15,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link LeaseStoreHarness} on real servers and real time. It neither starts nor ends servers, so
- * that they serve a whole test class; the suite takes a new name for each test. Not thread-safe.
+ * A {@link LeaseStoreHarness} for real servers, in real time. It does not start or stop servers, so
+ * a whole test class can share them; the suite uses a new lock name for each test. It is not
+ * thread-safe.
  *
  * @since 0.1.0
  */
@@ -26,7 +27,7 @@ public final class RealTimeLeaseHarness implements LeaseStoreHarness {
   private final RealTimeEnvironment environment = RealTimeEnvironment.create();
 
   /**
-   * Makes a harness.
+   * Creates a harness.
    *
    * @param shortLease see {@link #shortLease()}
    * @param opener opens the store under test
@@ -67,7 +68,7 @@ public final class RealTimeLeaseHarness implements LeaseStoreHarness {
     RealTime.awaitUntil(what, condition);
   }
 
-  /** Ends the threads of the environment; the servers go on. */
+  /** Stops the environment's threads. The servers keep running. */
   @Override
   public void close() {
     environment.close();

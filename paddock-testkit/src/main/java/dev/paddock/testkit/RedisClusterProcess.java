@@ -21,16 +21,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real Redis Cluster of its own for a test: three masters with a replica each, on free ports of
- * the loopback interface, formed without redis-cli.
+ * Starts a real Redis Cluster for failover and resharding tests: three masters with one replica
+ * each, on free loopback ports.
  *
- * <p>A node that fails is noticed after two seconds (cluster-node-timeout); its replica takes over
- * a few seconds later. A slot moves in stages, see {@link #migrate(int, RedisServerProcess)}, so
- * that a test can look at what clients meet in between. The program is chosen as {@link
- * RedisServerProcess} has it; versions 6.2 and later work.
+ * <pre>{@code
+ * try (RedisClusterProcess cluster = RedisClusterProcess.start();
+ *     Paddock paddock = Paddock.connect(cluster.uri())) {
+ *   cluster.migrate(42, cluster.otherMaster(42)).run();
+ * }
+ * }</pre>
  *
- * <p>Thread-safe. All waiting is bounded by a minute and more. {@link #close()} ends all nodes;
- * nodes still running when the JVM ends are killed.
+ * <p>A failed node is detected after two seconds ({@code cluster-node-timeout}), and its replica
+ * takes over a few seconds later. The server binary is chosen as for {@link RedisServerProcess} and
+ * must be version 6.2 or later.
+ *
+ * <p>This class is thread-safe. Waits for the cluster's state time out after two minutes. {@link
+ * #close()} stops all nodes, and any that are still running when the JVM exits are killed.
  *
  * @since 0.1.0
  */
@@ -55,25 +61,16 @@ public final class RedisClusterProcess implements AutoCloseable {
   private RedisClusterProcess() {}
 
   /**
-   * Starts a cluster, and waits until each node says that all is well and each replica is connected
-   * to its master.
+   * Starts a cluster, and waits until it is {@linkplain #awaitStable() stable}.
    *
-   * @param settings added to the command line of each node, in redis-server's own words
-   * @return the cluster
-   * @throws IllegalStateException if it does not come up
+   * @param settings additional command-line arguments for each node
+   * @throws IllegalStateException if the cluster fails to start
    */
   public static RedisClusterProcess start(String... settings) {
     return start(RedisServerProcess.chosen(), settings);
   }
 
-  /**
-   * Starts a cluster of a certain program.
-   *
-   * @param program its path
-   * @param settings added to the command line of each node
-   * @return the cluster
-   * @throws IllegalStateException if it does not come up
-   */
+  /** Like {@link #start(String...)}, with the given server binary. */
   public static RedisClusterProcess start(Path program, String... settings) {
     RedisClusterProcess cluster = new RedisClusterProcess();
     try {
@@ -156,10 +153,10 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until each running node says that all slots are served, all running nodes agree on who
-   * serves them, and each running replica is connected to its master.
+   * Waits until all slots are served, all running nodes agree on their owners, and each running
+   * replica is connected to its master.
    *
-   * @throws IllegalStateException if that takes minutes
+   * @throws IllegalStateException if that takes more than two minutes
    */
   public void awaitStable() {
     await("the cluster to be well", this::isStable);
@@ -248,11 +245,9 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Returns a console for the whole cluster: a command goes to the master of its first key, {@code
-   * KEYS} asks all masters, and settings, {@code FLUSHALL}, {@code SCRIPT} and {@code CLIENT} go to
-   * all nodes that they concern.
-   *
-   * @return always the same
+   * Returns a console for the whole cluster. Most commands go to the master of their first key.
+   * {@code KEYS}, {@code CONFIG}, {@code FLUSHALL}, {@code SCRIPT} and {@code CLIENT} go to all
+   * masters, and {@code ACL} to all running nodes.
    */
   public RedisConsole console() {
     return console;
@@ -269,10 +264,8 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Finds the master of a key.
+   * Returns the running node that considers itself the master of a key's slot.
    *
-   * @param key the key
-   * @return the running node that takes itself for the master of the key's slot
    * @throws IllegalStateException if there is none
    */
   public RedisServerProcess masterOf(byte[] key) {
@@ -280,10 +273,9 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Finds the master of a slot.
+   * Returns the running node that considers itself the master of a slot.
    *
    * @param slot 0 to 16383
-   * @return the running node that takes itself for the master of the slot
    * @throws IllegalStateException if there is none
    */
   public RedisServerProcess masterOfSlot(int slot) {
@@ -319,11 +311,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return false;
   }
 
-  /**
-   * Returns the nodes that are masters of slots now.
-   *
-   * @return the running ones; not ordered
-   */
+  /** Returns the running masters that serve slots, in no particular order. */
   public List<RedisServerProcess> masters() {
     return running().stream()
         .filter(node -> view(node).lines().anyMatch(RedisClusterProcess::isServingMaster))
@@ -336,10 +324,9 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Finds a master other than that of a slot: where the slot can be moved to.
+   * Returns a running master that does not own the slot, to use as a migration target.
    *
    * @param slot 0 to 16383
-   * @return a running master
    */
   public RedisServerProcess otherMaster(int slot) {
     long pid = masterOfSlot(slot).pid();
@@ -360,9 +347,8 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until a running node serves a key, and the others know.
+   * Waits until a running master serves a key and the cluster is stable.
    *
-   * @param key the key
    * @return its master
    */
   public RedisServerProcess awaitMaster(byte[] key) {
@@ -372,22 +358,22 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /**
-   * Prepares to move a slot; nothing happens until {@link SlotMigration#begin()}.
+   * Prepares a slot migration. Nothing happens until you call {@link SlotMigration#begin()} or
+   * {@link SlotMigration#run()}.
    *
    * @param slot 0 to 16383
-   * @param target the master that shall get it
-   * @return the migration
+   * @param target the master that receives the slot
    */
   public SlotMigration migrate(int slot, RedisServerProcess target) {
     return new SlotMigration(slot, masterOfSlot(slot), target);
   }
 
   /**
-   * A slot on its way from one master to another, as resharding tools move it, one stage at a time.
+   * A slot migration that runs step by step, so that a test can observe clients between the steps.
    *
-   * <p>After {@link #begin()} the source answers ASK for keys that it does not have, and TRYAGAIN
-   * to commands of which it has some keys only; the target serves whom the source sent on. After
-   * {@link #finish()} the source answers MOVED.
+   * <p>After {@link #begin()}, the source replies ASK for keys that it does not have, and TRYAGAIN
+   * if it has only some of a command's keys. The target serves the redirected commands. After
+   * {@link #finish()}, the source replies MOVED.
    *
    * @since 0.1.0
    */
@@ -402,14 +388,14 @@ public final class RedisClusterProcess implements AutoCloseable {
       this.target = target;
     }
 
-    /** Opens the slot at both ends. */
+    /** Marks the slot as importing on the target and migrating on the source. */
     public void begin() {
       target.console().command("CLUSTER", "SETSLOT", slot, "IMPORTING", id(source));
       source.console().command("CLUSTER", "SETSLOT", slot, "MIGRATING", id(target));
     }
 
     /**
-     * Moves certain keys; those that do not exist are skipped.
+     * Moves the given keys, skipping those that do not exist.
      *
      * @param keys keys of the slot
      */
@@ -421,7 +407,7 @@ public final class RedisClusterProcess implements AutoCloseable {
       source.console().command(words.toArray());
     }
 
-    /** Moves the keys that are there now. */
+    /** Moves all remaining keys of the slot. */
     public void moveAll() {
       while (true) {
         List<?> keys =
@@ -435,7 +421,10 @@ public final class RedisClusterProcess implements AutoCloseable {
       }
     }
 
-    /** Hands the slot over, and waits until all nodes know. No keys may be left at the source. */
+    /**
+     * Assigns the slot to the target, and waits until all nodes agree. All keys must have been
+     * moved.
+     */
     public void finish() {
       String id = id(target);
       target.console().command("CLUSTER", "SETSLOT", slot, "NODE", id);
@@ -443,7 +432,7 @@ public final class RedisClusterProcess implements AutoCloseable {
       awaitStable();
     }
 
-    /** Does all stages in turn. */
+    /** Runs the whole migration. */
     public void run() {
       begin();
       moveAll();
@@ -455,7 +444,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     Servers.await(LIMIT, what, condition);
   }
 
-  /** Ends all nodes and deletes their folders. Idempotent. */
+  /** Stops all nodes and deletes their directories. Calling it again has no effect. */
   @Override
   public void close() {
     // Replicas first, and by force: a cluster that ends in order would fail over on the way.

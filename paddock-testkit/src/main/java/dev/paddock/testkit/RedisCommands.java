@@ -25,11 +25,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a real server, on a blocking socket: no pool, no retry, no reconnect. For
- * arranging, checking and tools, not for production.
+ * A minimal blocking connection to a real server, for tests and tools. It has no pooling, retries
+ * or reconnects.
  *
- * <p>Thread-safe: one command at a time. After a failure the connection is closed, since what the
- * server would answer next is no longer known.
+ * <p>It is thread-safe and runs one command at a time. An I/O failure or a timeout closes the
+ * connection, because later replies could no longer be matched to their commands.
  *
  * @since 0.1.0
  */
@@ -53,8 +53,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
    * Connects to a server on the loopback interface.
    *
    * @param port its port
-   * @param timeout how long connecting, and each reply, may take; at least 1 ms
-   * @return the connection
+   * @param timeout the timeout for connecting and for each reply; at least 1 ms
    * @throws StoreException if the server can't be reached
    */
   // Closed by the object that is returned, or below if there is none.
@@ -74,9 +73,8 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
   }
 
   /**
-   * Returns this connection's own end, as the server's CLIENT LIST and MONITOR show it.
-   *
-   * @return address and port
+   * Returns the local address and port of this connection, as {@code CLIENT LIST} and {@code
+   * MONITOR} show them.
    */
   public String clientAddress() {
     return "127.0.0.1:" + socket.getLocalPort();
@@ -200,7 +198,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     return socket.isClosed();
   }
 
-  /** Closes the connection; a command under way on another thread fails. Idempotent. */
+  /** Closes the connection, which fails any command in progress. Calling it again has no effect. */
   @Override
   public void close() {
     close(socket);

@@ -16,10 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends any command to a Redis server and waits for the reply: for arranging and checking, beside
- * the code under test.
- *
- * <p>The words of a command are byte arrays, or objects whose text is sent as UTF-8.
+ * Sends raw commands to a real or in-memory Redis and waits for the replies, for test setup and
+ * assertions.
  *
  * @since 0.1.0
  */
@@ -40,9 +38,9 @@ public interface RedisConsole {
   @Nullable Object command(Object... words);
 
   /**
-   * Looks at all keys, one after the other.
+   * Reads the state of every key, one at a time.
    *
-   * @return what each holds; not ordered
+   * @return the states by key, in no particular order
    * @throws dev.paddock.StoreException if there is no answer
    */
   default Map<StoreKey, KeyState> snapshot() {
@@ -77,7 +75,7 @@ public interface RedisConsole {
   }
 
   /**
-   * As {@link #command(Object...)} for a reply that is text or a number.
+   * Like {@link #command(Object...)}, for a reply that is text or a number.
    *
    * @param words the command and its arguments
    * @return the reply as text; {@code "nil"} for nil

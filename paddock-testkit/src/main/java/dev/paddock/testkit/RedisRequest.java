@@ -8,15 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command on its way to an {@link InMemoryRedis}, or a message on its way to a subscriber.
+ * A command sent to an {@link InMemoryRedis}, or a pub/sub message sent to a subscriber.
  *
- * @param number counts requests of this server, from 1; messages too
- * @param client who sent it, or whom the message is for: see {@link InMemoryRedis#connect}
+ * @param number the sequence number among the server's requests and messages, starting at 1
+ * @param client the name of the sender, or of the recipient of a message; see {@link
+ *     InMemoryRedis#connect}
  * @param name {@code GET}, {@code MGET}, {@code EVALSHA}, {@code EVAL}, {@code TIME}, {@code
  *     SUBSCRIBE}, or {@code MESSAGE} for a message
- * @param script the text of the script, where one is run and the server knows it, else null
- * @param keys the keys, or the channel; not to be changed
- * @param args the arguments after the keys; not to be changed
+ * @param script the source of the script; null if the request runs none or the server does not know
+ *     it
+ * @param keys the keys or the channel; do not modify the arrays
+ * @param args the arguments after the keys; do not modify the arrays
  * @since 0.1.0
  */
 public record RedisRequest(
@@ -27,18 +29,15 @@ public record RedisRequest(
     List<byte[]> keys,
     List<byte[]> args) {
 
-  /** Keeps the lists as they are. */
+  /** Copies the lists, but not the arrays in them. */
   public RedisRequest {
     keys = List.copyOf(keys);
     args = List.copyOf(args);
   }
 
   /**
-   * Tells whether this runs a script with a certain text in it, such as its name in the comment at
-   * its head.
-   *
-   * @param text what to look for
-   * @return true if a script is run that holds the text
+   * Returns whether this request runs a script whose source contains the given text, such as the
+   * name in its opening comment.
    */
   public boolean runs(String text) {
     return script != null && script.contains(text);

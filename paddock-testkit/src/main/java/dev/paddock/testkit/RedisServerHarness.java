@@ -18,10 +18,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link FillStoreHarness} on a real server, or a real cluster, and real time.
+ * A {@link FillStoreHarness} for a real server or cluster, in real time.
  *
- * <p>Not thread-safe. It neither starts nor ends servers, so that one serves a whole test class,
- * but it empties them and undoes what tests set.
+ * <p>It does not start or stop servers, so a whole test class can share one. Each new harness
+ * deletes all keys and resets the settings that the suite changes. It is not thread-safe.
  *
  * @since 0.1.0
  */
@@ -32,10 +32,10 @@ public final class RedisServerHarness implements FillStoreHarness {
   private final RealTimeEnvironment environment = RealTimeEnvironment.create();
 
   /**
-   * Makes a harness, and the server as new.
+   * Creates a harness, and flushes and resets the server.
    *
-   * @param server the server; nobody else uses it meanwhile
-   * @param opener opens the store under test on it
+   * @param server a server that nothing else uses during the test
+   * @param opener opens the store under test
    */
   public RedisServerHarness(RedisServerProcess server, Function<Environment, FillStore> opener) {
     this(server.console(), true, opener);
@@ -43,10 +43,10 @@ public final class RedisServerHarness implements FillStoreHarness {
   }
 
   /**
-   * Makes a harness on a cluster, and the cluster as new.
+   * Creates a harness, and flushes and resets the cluster.
    *
-   * @param cluster the cluster; nobody else uses it meanwhile
-   * @param opener opens the store under test on it
+   * @param cluster a cluster that nothing else uses during the test
+   * @param opener opens the store under test
    */
   public RedisServerHarness(RedisClusterProcess cluster, Function<Environment, FillStore> opener) {
     this(cluster.console(), false, opener);
@@ -108,7 +108,7 @@ public final class RedisServerHarness implements FillStoreHarness {
     RealTime.awaitUntil(what, condition);
   }
 
-  /** Ends the threads of the environment; the server goes on. */
+  /** Stops the environment's threads. The server keeps running. */
   @Override
   public void close() {
     environment.close();

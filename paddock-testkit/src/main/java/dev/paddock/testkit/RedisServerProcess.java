@@ -32,21 +32,29 @@ import redis.embedded.RedisExecProvider;
 import redis.embedded.exceptions.OsDetectionException;
 
 /**
- * A real redis-server of its own for a test: on a free port of the loopback interface, in a
- * temporary folder, without persistence unless the settings ask for it.
+ * Starts a real Redis server for a test. It listens on a free loopback port and uses a temporary
+ * directory, with persistence off by default.
  *
- * <p>The program is the one that the system property or else the environment variable {@code
- * PADDOCK_REDIS_SERVER} names: a path, or {@code bundled} for the one in the library
- * embedded-redis, which is also the default (Linux and macOS). Any server that takes redis-server's
- * options will do, Valkey's too.
+ * <pre>{@code
+ * try (RedisServerProcess server = RedisServerProcess.start();
+ *     Paddock paddock = Paddock.connect(server.uri())) {
+ *   server.kill(); // test an outage here
+ *   server.restart();
+ * }
+ * }</pre>
  *
- * <p>Thread-safe. {@link #close()} ends the server and deletes the folder; a server still running
- * when the JVM ends is killed.
+ * <p>By default it runs the binary from the embedded-redis library, on Linux and macOS. To use
+ * another, set the system property or environment variable {@code PADDOCK_REDIS_SERVER} to its
+ * path. The property takes precedence, and the value {@code bundled} selects the default. Any
+ * server that accepts redis-server's options works, including Valkey.
+ *
+ * <p>This class is thread-safe. {@link #close()} stops the server and deletes its directory. A
+ * server that is still running when the JVM exits is killed.
  *
  * @since 0.1.0
  */
 public final class RedisServerProcess implements AutoCloseable {
-  /** The name of the system property and environment variable that choose the program. */
+  /** The name of the system property and environment variable that select the server binary. */
   public static final String PROPERTY = "PADDOCK_REDIS_SERVER";
 
   private static final String BUNDLED = "bundled";
@@ -83,25 +91,19 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a server and waits until it answers.
+   * Starts a server and waits until it responds.
    *
-   * @param settings added to the command line, in redis-server's own words: {@code "--maxmemory",
-   *     "100mb"}
-   * @return the server
-   * @throws IllegalStateException if it does not come up, with its log
+   * @param settings additional command-line arguments, such as {@code "--maxmemory", "100mb"}
+   * @throws IllegalStateException if it fails to start; the message includes its log
    */
   public static RedisServerProcess start(String... settings) {
     return start(chosen(), settings);
   }
 
   /**
-   * Starts a server by a command of several words: a program and what has to stand before
-   * redis-server's own options, for one that needs a loader or a wrapper.
+   * Like {@link #start(String...)}, with a custom command, for a server that needs a wrapper.
    *
-   * @param command the words, at least one
-   * @param settings added to the command line
-   * @return the server
-   * @throws IllegalStateException if it does not come up, with its log
+   * @param command the program and any arguments that precede redis-server's own options
    */
   public static RedisServerProcess start(List<String> command, String... settings) {
     return launch(new RedisServerProcess(List.copyOf(command), List.of(settings), null));
@@ -116,14 +118,7 @@ public final class RedisServerProcess implements AutoCloseable {
     return launch(new RedisServerProcess(List.copyOf(command), List.of(), configuration));
   }
 
-  /**
-   * Starts a server of a certain program.
-   *
-   * @param program its path
-   * @param settings added to the command line
-   * @return the server
-   * @throws IllegalStateException if it does not come up, with its log
-   */
+  /** Like {@link #start(String...)}, with the given server binary. */
   public static RedisServerProcess start(Path program, String... settings) {
     return start(List.of(program.toString()), settings);
   }
@@ -154,10 +149,9 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Finds a redis-server that is installed on this machine.
+   * Returns the path of the {@code redis-server} on the {@code PATH}.
    *
-   * @return its path
-   * @throws IllegalStateException if there is none on the PATH
+   * @throws IllegalStateException if there is none
    */
   public static Path installed() {
     String path = System.getenv("PATH");
@@ -171,10 +165,10 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Extracts the server that comes with the library embedded-redis, once for each JVM.
+   * Returns the path of the server from the embedded-redis library, extracting it once per JVM.
    *
-   * @return its path
-   * @throws IllegalStateException if there is none for this machine, or no folder for it
+   * @throws IllegalStateException if there is no binary for this platform, or it cannot be
+   *     extracted
    */
   public static Path bundled() {
     EXTRACTING.lock();
@@ -208,11 +202,7 @@ public final class RedisServerProcess implements AutoCloseable {
         : Paths.get(choice);
   }
 
-  /**
-   * Returns the port.
-   *
-   * @return the same after a restart
-   */
+  /** Returns the port, which stays the same after a restart. */
   public int port() {
     lock.lock();
     try {
@@ -222,20 +212,12 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the URI.
-   *
-   * @return {@code redis://127.0.0.1:port}
-   */
+  /** Returns the URI, {@code redis://127.0.0.1:port}. */
   public String uri() {
     return "redis://127.0.0.1:" + port();
   }
 
-  /**
-   * Returns the process id.
-   *
-   * @return the id of the process that runs, or ran last
-   */
+  /** Returns the ID of the current or most recent process. */
   public long pid() {
     lock.lock();
     try {
@@ -245,11 +227,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /**
-   * Tells whether the process runs; a paused one does.
-   *
-   * @return false after {@link #stop()} or {@link #kill()}, and after it ended by itself
-   */
+  /** Returns whether the process is alive. A paused process counts as running. */
   public boolean isRunning() {
     lock.lock();
     try {
@@ -260,9 +238,9 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Returns a connection that this object keeps for arranging and checking.
+   * Returns a shared connection for test setup and assertions. It is replaced after a restart or a
+   * connection failure.
    *
-   * @return the connection; a new one after a restart, and after a command failed on the old one
    * @throws StoreException if the server can't be reached
    */
   public RedisCommands console() {
@@ -278,9 +256,8 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Opens a connection of its own.
+   * Opens a new connection, which the caller must close.
    *
-   * @return the connection, for the caller to close
    * @throws StoreException if the server can't be reached
    */
   public RedisCommands connect() {
@@ -288,10 +265,10 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * Stops the process where it stands (SIGSTOP), until {@link #resume()}. On Linux it stands when
-   * this returns.
+   * Suspends the process (SIGSTOP) until {@link #resume()}. On Linux, this method waits until it
+   * has stopped.
    *
-   * @throws IllegalStateException if that can't be done
+   * @throws IllegalStateException if the process cannot be paused
    */
   public void pause() {
     signal("STOP");
@@ -315,29 +292,31 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /** Lets a paused process go on (SIGCONT). */
+  /** Resumes a paused process (SIGCONT). */
   public void resume() {
     signal("CONT");
   }
 
-  /** Kills the process (SIGKILL) and waits for its end. Does nothing if it does not run. */
+  /**
+   * Kills the process (SIGKILL) and waits for it to exit. It does nothing if the process is not
+   * running.
+   */
   public void kill() {
     end(false);
   }
 
   /**
-   * Ends the process in order (SIGTERM), or by force when that takes more than ten seconds. Does
-   * nothing if it does not run.
+   * Shuts the process down gracefully (SIGTERM), and kills it if that takes more than ten seconds.
+   * It does nothing if the process is not running.
    */
   public void stop() {
     end(true);
   }
 
   /**
-   * Starts the server again on the same port and in the same folder, after {@link #stop()} or
-   * {@link #kill()}; kills it first if it runs.
+   * Starts the server again with the same port and directory, killing it first if it is running.
    *
-   * @throws IllegalStateException if it does not come up, with its log, or was closed
+   * @throws IllegalStateException if it fails to start, or this object is closed
    */
   public void restart() {
     lock.lock();
@@ -357,7 +336,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /** Ends the process and deletes its folder. Idempotent. */
+  /** Stops the process and deletes its directory. Calling it again has no effect. */
   @Override
   public void close() {
     lock.lock();

@@ -10,16 +10,17 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a network and a server do to one {@link RedisRequest}.
+ * The simulated network behavior for one {@link RedisRequest}: whether it is delayed, lost or
+ * repeated, and what the client sees. A {@link RequestInterceptor} returns it.
  *
- * <p>Of a message to a subscriber, {@code requestDelay}, {@code executed} and {@code repeatedAfter}
- * say when, whether and how often it arrives.
+ * <p>For a pub/sub message, only {@code requestDelay}, {@code executed} and {@code repeatedAfter}
+ * apply.
  *
- * @param requestDelay how long the request travels
- * @param executed whether it arrives
- * @param repeatedAfter how much later it arrives a second time; null for never. Only the first
- *     reply is delivered
- * @param replyDelay how long the reply travels
+ * @param requestDelay the delay before the request arrives
+ * @param executed whether the request arrives at all
+ * @param repeatedAfter the delay after which it arrives a second time, or null if it does not. Only
+ *     the first reply is delivered.
+ * @param replyDelay the delay before the reply arrives
  * @param answer what the client sees
  * @since 0.1.0
  */
@@ -34,43 +35,43 @@ public record RequestFate(
   public enum Answer {
     /** The reply. */
     REPLY,
-    /** Nothing, ever. */
+    /** No reply and no error. */
     NONE,
-    /** A failure that tells that the request was never executed. */
+    /** An error that shows that the request was not executed. */
     FAILURE,
-    /** A failure that leaves open whether it was executed. */
+    /** An error with an unknown outcome. */
     UNKNOWN
   }
 
-  /** All is well: no delay, executed once, replied. */
+  /** The request is executed once and answered without delay. */
   public static final RequestFate DELIVERED =
       new RequestFate(Duration.ZERO, true, null, Duration.ZERO, Answer.REPLY);
 
-  /** The request never arrives and the client hears nothing. */
+  /** The request never arrives, and the client gets no reply. */
   public static final RequestFate LOST_REQUEST =
       new RequestFate(Duration.ZERO, false, null, Duration.ZERO, Answer.NONE);
 
-  /** The request is executed, but the client hears nothing. */
+  /** The request is executed, but the client gets no reply. */
   public static final RequestFate LOST_REPLY =
       new RequestFate(Duration.ZERO, true, null, Duration.ZERO, Answer.NONE);
 
-  /** The client could not send it, and knows that. */
+  /** The request cannot be sent, and the client gets an error that says so. */
   public static final RequestFate NOT_SENT =
       new RequestFate(Duration.ZERO, false, null, Duration.ZERO, Answer.FAILURE);
 
-  /** The connection broke before the request arrived; the client can't know that. */
+  /** The connection breaks before the request arrives. The client sees an unknown outcome. */
   public static final RequestFate BROKEN_BEFORE =
       new RequestFate(Duration.ZERO, false, null, Duration.ZERO, Answer.UNKNOWN);
 
-  /** The connection broke after the request was executed; the client can't know that. */
+  /** The connection breaks after the request is executed. The client sees an unknown outcome. */
   public static final RequestFate BROKEN_AFTER =
       new RequestFate(Duration.ZERO, true, null, Duration.ZERO, Answer.UNKNOWN);
 
   /**
    * Checks the values.
    *
-   * @throws IllegalArgumentException if a delay is negative, a request that never arrives is
-   *     answered or repeated, or one that is executed fails as if it had not been
+   * @throws IllegalArgumentException if a delay is negative, a request that never arrives has a
+   *     reply or is repeated, or an executed request has the answer {@link Answer#FAILURE}
    */
   public RequestFate {
     requireNonNull(answer, "answer");
@@ -86,21 +87,19 @@ public record RequestFate(
   }
 
   /**
-   * Makes a copy with other delays.
+   * Returns a copy with the given delays.
    *
-   * @param request how long the request travels
-   * @param reply how long the reply, or the news of the failure, travels
-   * @return the copy
+   * @param request the delay before the request arrives
+   * @param reply the delay before the reply or error arrives
    */
   public RequestFate delayed(Duration request, Duration reply) {
     return new RequestFate(request, executed, repeatedAfter, reply, answer);
   }
 
   /**
-   * Makes a copy in which the request arrives twice.
+   * Returns a copy in which the request arrives twice.
    *
-   * @param after how much later the second one arrives
-   * @return the copy
+   * @param after the delay between the two arrivals
    */
   public RequestFate repeated(Duration after) {
     return new RequestFate(requestDelay, executed, after, replyDelay, answer);

@@ -5,17 +5,16 @@
 package dev.paddock.testkit;
 
 /**
- * Decides the fate of each request to an {@link InMemoryRedis}.
+ * Injects network faults into the requests of an {@link InMemoryRedis}. Install it with {@link
+ * InMemoryRedis#setInterceptor}.
  *
  * @since 0.1.0
  */
 @FunctionalInterface
 public interface RequestInterceptor {
   /**
-   * Decides. Runs on the thread that sends, under no lock; must not block.
-   *
-   * @param request the request
-   * @return what becomes of it
+   * Decides whether a request is delivered, delayed, lost or repeated. It runs on the sending
+   * thread, without a lock, and must not block.
    */
   RequestFate intercept(RedisRequest request);
 }

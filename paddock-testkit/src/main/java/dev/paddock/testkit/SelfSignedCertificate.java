@@ -17,8 +17,8 @@ import java.util.Base64;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A certificate for 127.0.0.1 (and no other name) that signs itself, with its key: for a server
- * that speaks TLS in a test. Made by the JDK's keytool, and valid for two days.
+ * A self-signed certificate and its private key, for testing TLS. It is generated with the JDK's
+ * keytool, covers only 127.0.0.1, and is valid for two days.
  *
  * @since 0.1.0
  */
@@ -37,11 +37,10 @@ public final class SelfSignedCertificate {
   }
 
   /**
-   * Makes a certificate.
+   * Generates a certificate.
    *
-   * @param folder takes its files
-   * @return the certificate
-   * @throws IllegalStateException if keytool fails, with what it said
+   * @param folder the directory for its files
+   * @throws IllegalStateException if keytool fails; the message includes its output
    * @throws UncheckedIOException if a file can't be written
    */
   public static SelfSignedCertificate in(Path folder) {
@@ -109,27 +108,20 @@ public final class SelfSignedCertificate {
   }
 
   /**
-   * Returns the certificate alone: what a client may trust, and a server shows.
-   *
-   * @return a PEM file
+   * Returns the PEM file with the certificate, for the server to present and the client to trust.
    */
   public Path certificate() {
     return folder.resolve("cert.pem");
   }
 
-  /**
-   * Returns the private key, not encrypted.
-   *
-   * @return a PEM file
-   */
+  /** Returns the PEM file with the unencrypted private key. */
   public Path key() {
     return folder.resolve("key.pem");
   }
 
   /**
-   * Returns both in one: a JVM that is given it as its trust store trusts the certificate.
-   *
-   * @return a PKCS12 file, under {@link #STORE_PASSWORD}
+   * Returns a PKCS12 file with the certificate and the key, protected by {@link #STORE_PASSWORD}. A
+   * JVM can use it as its trust store.
    */
   public Path store() {
     return folder.resolve("keys.p12");

@@ -14,15 +14,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three real Sentinels that watch over a primary and two replicas, each a {@link
- * RedisServerProcess} on a free port of the loopback interface. A primary that is silent for a
- * second, unless told otherwise, counts as dead; a failover then takes two to four seconds on an
- * idle machine.
+ * Starts a real Redis Sentinel deployment for failover tests: a primary, two replicas and three
+ * Sentinels, each a {@link RedisServerProcess}.
  *
- * <p>A primary that was replaced and comes back begins as a primary and takes writes, which will be
- * lost, until the Sentinels make a replica of it: up to ten seconds and more.
+ * <pre>{@code
+ * try (SentinelGroup group = SentinelGroup.start();
+ *     Paddock paddock = Paddock.connect(group.uri())) {
+ *   group.awaitNewPrimary(group.killPrimary());
+ * }
+ * }</pre>
  *
- * <p>Thread-safe. {@link #close()} ends all processes.
+ * <p>By default, a primary counts as down after one second without a reply. A failover then takes
+ * two to four seconds on an idle machine. A former primary that restarts accepts writes until the
+ * Sentinels demote it, which can take more than ten seconds, and those writes are lost.
+ *
+ * <p>This class is thread-safe. {@link #close()} stops all processes.
  *
  * @since 0.1.0
  */
@@ -42,41 +48,31 @@ public final class SentinelGroup implements AutoCloseable {
   private SentinelGroup() {}
 
   /**
-   * Starts all and waits until the replicas are in sync and the Sentinels know each other and them.
+   * Starts all processes, and waits until the replicas are in sync and the Sentinels have
+   * discovered them and each other.
    *
-   * @param settings added to the command line of the primary and the replicas
-   * @return the group
-   * @throws IllegalStateException if one does not come up, with its log, or they do not find each
-   *     other
+   * @param settings additional command-line arguments for the primary and the replicas
+   * @throws IllegalStateException if a process fails to start or discovery times out
    */
   public static SentinelGroup start(String... settings) {
     return start(DOWN_AFTER, List.of(RedisServerProcess.chosen().toString()), settings);
   }
 
   /**
-   * Starts all with a patience of one's own, and waits as {@link #start(String...)} does.
+   * Like {@link #start(String...)}, with a custom failure detection time.
    *
-   * @param downAfter how long a primary may be silent before it counts as dead; at least 1 ms. For
-   *     tests that pause a primary and want no failover: a minute
-   * @param settings added to the command line of the primary and the replicas
-   * @return the group
-   * @throws IllegalStateException if one does not come up, with its log, or they do not find each
-   *     other
+   * @param downAfter how long a primary may be unresponsive before it counts as down; at least 1
+   *     ms. Use a minute to pause a primary without causing a failover.
    */
   public static SentinelGroup start(Duration downAfter, String... settings) {
     return start(downAfter, List.of(RedisServerProcess.chosen().toString()), settings);
   }
 
   /**
-   * Starts all by a command of one or more words, and waits as {@link #start(String...)} does.
+   * Like {@link #start(Duration, String...)}, with a custom command.
    *
-   * @param downAfter how long a primary may be silent before it counts as dead; at least 1 ms
-   * @param command as for {@link RedisServerProcess#start(List, String...)}; with {@code
-   *     --sentinel} it must be a Sentinel
-   * @param settings added to the command line of the primary and the replicas
-   * @return the group
-   * @throws IllegalStateException if one does not come up, with its log, or they do not find each
-   *     other
+   * @param command as for {@link RedisServerProcess#start(List, String...)}; it must support {@code
+   *     --sentinel}
    */
   public static SentinelGroup start(Duration downAfter, List<String> command, String... settings) {
     SentinelGroup group = new SentinelGroup();
@@ -130,9 +126,8 @@ public final class SentinelGroup implements AutoCloseable {
   }
 
   /**
-   * Returns where the Sentinels listen.
-   *
-   * @return {@code 127.0.0.1:port}, three times, with commas in between
+   * Returns the addresses of the three Sentinels as a comma-separated list of {@code
+   * 127.0.0.1:port}.
    */
   public String addresses() {
     return sentinels.stream()
@@ -140,28 +135,20 @@ public final class SentinelGroup implements AutoCloseable {
         .collect(Collectors.joining(","));
   }
 
-  /**
-   * Returns the Sentinels.
-   *
-   * @return three of them, always the same
-   */
+  /** Returns the three Sentinels. */
   public List<RedisServerProcess> sentinels() {
     return List.copyOf(sentinels);
   }
 
-  /**
-   * Returns the primary and the replicas.
-   *
-   * @return three servers, always the same, in no order that means anything after a failover
-   */
+  /** Returns the three data servers. After a failover, their order no longer shows their roles. */
   public List<RedisServerProcess> servers() {
     return List.copyOf(servers);
   }
 
   /**
-   * Returns the current primary, as soon as all Sentinels that run name the same.
+   * Returns the current primary, waiting until all Sentinels agree on it. They must all be running.
    *
-   * @return the primary; it may be dead, if they have not noticed yet
+   * @return the primary, which may be down if the Sentinels have not noticed yet
    * @throws IllegalStateException if they do not agree within a minute
    */
   public RedisServerProcess primary() {
@@ -185,7 +172,7 @@ public final class SentinelGroup implements AutoCloseable {
   }
 
   /**
-   * Kills the current primary (SIGKILL). The Sentinels notice after a second.
+   * Kills the current primary (SIGKILL) without waiting for the failover.
    *
    * @return the server that was the primary, for {@link #awaitNewPrimary}
    */
@@ -196,11 +183,10 @@ public final class SentinelGroup implements AutoCloseable {
   }
 
   /**
-   * Asks for a failover (SENTINEL FAILOVER) although the primary is well, and does not wait for its
-   * end.
+   * Starts a manual failover (SENTINEL FAILOVER) without waiting for it to finish.
    *
    * @return the server that was the primary, for {@link #awaitNewPrimary}
-   * @throws IllegalStateException if no replica is fit to take over within a minute
+   * @throws IllegalStateException if no replica can take over within a minute
    */
   public RedisServerProcess failover() {
     RedisServerProcess old = primary();
@@ -211,10 +197,10 @@ public final class SentinelGroup implements AutoCloseable {
   }
 
   /**
-   * Waits until all Sentinels name another primary than the old one, and it takes writes.
+   * Waits until another server has been promoted and all Sentinels agree on it.
    *
    * @param old the former primary
-   * @return the new one
+   * @return the new primary
    * @throws IllegalStateException if that takes more than a minute
    */
   public RedisServerProcess awaitNewPrimary(RedisServerProcess old) {
@@ -232,8 +218,8 @@ public final class SentinelGroup implements AutoCloseable {
   }
 
   /**
-   * Waits until all servers but the primary are its replicas and in sync: after a failover, and
-   * after the old primary was started again.
+   * Waits until all other servers are in-sync replicas of the primary. Call it after a failover,
+   * once the former primary has been restarted.
    *
    * @throws IllegalStateException if that takes more than a minute
    */
@@ -252,7 +238,7 @@ public final class SentinelGroup implements AutoCloseable {
         });
   }
 
-  /** Ends all processes. Idempotent. */
+  /** Stops all processes. Calling it again has no effect. */
   @Override
   public void close() {
     sentinels.forEach(RedisServerProcess::close);

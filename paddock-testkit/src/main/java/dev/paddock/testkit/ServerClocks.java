@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Wall clocks of servers that can be moved while the servers run. On Linux, with gcc, for programs
- * that are linked dynamically: a library that is loaded before theirs adds to what the kernel says.
- * Servers are told apart by their {@code --port}; a Sentinel, which has none, keeps the true time.
+ * Shifts the wall clocks of running Redis servers, for testing clock skew and clock jumps. It
+ * preloads a small library, so it needs Linux, gcc and a dynamically linked server. Servers are
+ * identified by their {@code --port} argument; a Sentinel has none and keeps the real time.
  *
- * <p>Thread-safe.
+ * <p>This class is thread-safe.
  *
  * @since 0.1.0
  */
@@ -106,11 +106,11 @@ public final class ServerClocks {
   }
 
   /**
-   * Compiles what it takes.
+   * Compiles the library. All clocks start without an offset.
    *
-   * @param folder an empty folder to keep it in; its path holds no apostrophe
-   * @return clocks that are right
-   * @throws IllegalStateException if this machine can't, and why
+   * @param folder an empty directory for the library and its state; the path must not contain an
+   *     apostrophe
+   * @throws IllegalStateException if this is not Linux, or gcc is missing or fails
    */
   public static ServerClocks in(Path folder) {
     if (!System.getProperty("os.name").equals("Linux")) {
@@ -153,19 +153,18 @@ public final class ServerClocks {
   }
 
   /**
-   * Returns what to put before the words that start a server.
-   *
-   * @return for {@link RedisServerProcess#start(List, String...)}
+   * Returns the wrapper to put before the server binary in the command for {@link
+   * RedisServerProcess#start(List, String...)}.
    */
   public List<String> command() {
     return List.of(wrapper.toString());
   }
 
   /**
-   * Makes a program that starts another one with a clock that can be moved.
+   * Creates a script that starts the given server with an adjustable clock.
    *
    * @param server the path of a redis-server
-   * @return the path of a script that takes its arguments
+   * @return the path of the script, which takes the server's arguments
    */
   public Path program(Path server) {
     try {
@@ -177,10 +176,10 @@ public final class ServerClocks {
   }
 
   /**
-   * Moves a clock, at once.
+   * Sets the offset of a server's clock, with immediate effect.
    *
-   * @param port of the server
-   * @param ahead how far it is ahead of the true time from now on; negative for behind
+   * @param port the server's port
+   * @param ahead how far the clock is ahead of the real time; negative if it is behind
    */
   public void set(int port, Duration ahead) {
     // In place: a file that is cut short would kill the server that has it mapped.

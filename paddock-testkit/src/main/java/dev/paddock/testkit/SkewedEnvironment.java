@@ -12,10 +12,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An environment whose wall clock is wrong and whose monotonic clock has another origin: a second
- * machine, beside the one whose environment it is made of. All else is that environment's.
+ * Simulates another machine with a skewed clock. It wraps an environment, offsets its wall clock
+ * and gives its monotonic clock another origin. Timers, the executor and randomness are shared.
  *
- * <p>Thread-safe. {@link #close()} does nothing: the other environment may be in use.
+ * <p>This class is thread-safe. {@link #close()} does nothing, because the wrapped environment may
+ * still be in use.
  *
  * @since 0.1.0
  */
@@ -25,10 +26,9 @@ public final class SkewedEnvironment implements Environment {
   private final AtomicLong wallOffsetMillis;
 
   /**
-   * Makes one.
+   * Creates a skewed view of an environment.
    *
-   * @param base the environment beside it
-   * @param wallOffset how far its wall clock is ahead; negative for behind
+   * @param wallOffset how far the wall clock is ahead; negative if it is behind
    */
   public SkewedEnvironment(Environment base, Duration wallOffset) {
     this.base = requireNonNull(base, "base");
@@ -37,9 +37,9 @@ public final class SkewedEnvironment implements Environment {
   }
 
   /**
-   * Steps its wall clock.
+   * Moves this environment's wall clock.
    *
-   * @param by how far; negative for backwards
+   * @param by the amount; negative moves the clock back
    */
   public void stepWall(Duration by) {
     wallOffsetMillis.addAndGet(by.toMillis());

@@ -24,24 +24,26 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link Environment} in virtual time: nothing happens until a test says so, and everything
- * happens on the thread that says so.
+ * An {@link Environment} in virtual time, for deterministic tests without sleeping.
  *
- * <p>Tasks given to {@link #executor()} wait in a queue, timers in another, ordered by time and
- * then by the order in which they were scheduled. {@link #run()}, {@link #advance(Duration)} and
- * {@link #runUntil(BooleanSupplier, Duration)} run them; whoever calls one of these <em>drives</em>
- * the environment. With the same seed and one thread the same program takes the same course.
+ * <pre>{@code
+ * VirtualEnvironment environment = new VirtualEnvironment(1);
+ * environment.schedule(() -> System.out.println("due"), Duration.ofHours(1).toNanos());
+ * environment.advance(Duration.ofHours(1)); // prints "due" without waiting
+ * }</pre>
  *
- * <p>An exception of a task or timer reaches the driver, with everything else still queued: under
- * test, nothing is swallowed.
+ * <p>Tasks and timers run only when a test <em>drives</em> the environment with a method such as
+ * {@link #run()}, {@link #advance(Duration)} or {@link #runUntil(BooleanSupplier, Duration)}. They
+ * run on the driving thread: tasks in submission order, and timers in order of due time and then of
+ * scheduling. A single-threaded test with the same seed always behaves the same way. An exception
+ * from a task or timer propagates to the driver, and the remaining work stays queued.
  *
- * <p>Thread-safe: other threads may read the clocks, schedule and submit at any time, which makes
- * it usable for tests of blocking calls ({@link #pumpUntil(BooleanSupplier, Duration)}), though
- * their order then is no longer deterministic. Only one thread drives at a time. No task runs under
- * a lock of the environment.
+ * <p>This class is thread-safe, but only one thread can drive it at a time. Other threads may read
+ * the clocks and submit work, which allows testing blocking calls with {@link
+ * #pumpUntil(BooleanSupplier, Duration)} at the cost of determinism. No task runs under a lock of
+ * the environment.
  *
- * <p>Several instances of Paddock may share one environment; {@link #close()} therefore does
- * nothing.
+ * <p>Several Paddock instances may share one environment, so {@link #close()} does nothing.
  *
  * @since 0.1.0
  */
@@ -71,9 +73,9 @@ public final class VirtualEnvironment implements Environment {
   private @Nullable Thread driver;
 
   /**
-   * Makes an environment.
+   * Creates an environment.
    *
-   * @param seed decides all its random numbers and the origin of its monotonic clock
+   * @param seed determines all random numbers and the origin of the monotonic clock
    */
   public VirtualEnvironment(long seed) {
     this.seed = seed;
@@ -82,11 +84,7 @@ public final class VirtualEnvironment implements Environment {
     this.nanoOrigin = random.nextLong();
   }
 
-  /**
-   * Returns the seed.
-   *
-   * @return what was given to the constructor
-   */
+  /** Returns the seed that was passed to the constructor. */
   public long seed() {
     return seed;
   }
@@ -97,9 +95,7 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Returns how far this environment has been advanced.
-   *
-   * @return nanoseconds since it was made
+   * Returns the virtual time that has passed since this environment was created, in nanoseconds.
    */
   public long elapsedNanos() {
     lock.lock();
@@ -121,7 +117,7 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Sets the wall clock; the monotonic clock, timers and tasks don't notice.
+   * Sets the wall clock without affecting the monotonic clock or timers.
    *
    * @param millis milliseconds since 1970
    */
@@ -135,9 +131,9 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Steps the wall clock; the monotonic clock, timers and tasks don't notice.
+   * Moves the wall clock without affecting the monotonic clock or timers.
    *
-   * @param by how far; negative for backwards
+   * @param by the amount; negative moves the clock back
    */
   public void stepWall(Duration by) {
     lock.lock();
@@ -202,11 +198,7 @@ public final class VirtualEnvironment implements Environment {
   @Override
   public void close() {}
 
-  /**
-   * Returns how many timers have neither run nor been cancelled.
-   *
-   * @return their number
-   */
+  /** Returns the number of timers that have neither run nor been cancelled. */
   public int pendingTimers() {
     lock.lock();
     try {
@@ -216,11 +208,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  /**
-   * Returns how many tasks of the executor have not begun.
-   *
-   * @return their number
-   */
+  /** Returns the number of executor tasks that have not started. */
   public int pendingTasks() {
     lock.lock();
     try {
@@ -231,11 +219,11 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Runs whatever can run without time going on: all tasks, those they submit, and timers that are
-   * due.
+   * Runs everything that is ready without advancing time: queued tasks, the tasks that they submit,
+   * and timers that are due.
    *
-   * @throws IllegalStateException if somebody is driving already
-   * @throws AssertionError if it does not come to an end
+   * @throws IllegalStateException if the environment is already being driven
+   * @throws AssertionError if work keeps scheduling more work endlessly
    */
   public void run() {
     beginDriving();
@@ -247,13 +235,12 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Lets time go on, running timers and tasks in their order on the way; what they schedule within
-   * that time runs too.
+   * Advances time, running timers and tasks in order along the way. This includes any that they
+   * schedule within the same period.
    *
-   * @param by how far; not negative
-   * @throws IllegalArgumentException if it is negative
-   * @throws IllegalStateException if somebody is driving already
-   * @throws AssertionError if it does not come to an end
+   * @throws IllegalArgumentException if the duration is negative
+   * @throws IllegalStateException if the environment is already being driven
+   * @throws AssertionError if work keeps scheduling more work endlessly without time passing
    */
   public void advance(Duration by) {
     if (by.isNegative()) {
@@ -272,14 +259,14 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Runs tasks and goes from timer to timer until a condition holds. The clocks then stand at the
-   * moment when it came true.
+   * Runs tasks and advances from timer to timer until a condition holds. The clocks stop at the
+   * moment when it became true.
    *
-   * @param condition checked before the first and after each task and timer
-   * @param max how far virtual time may go on at most; not negative
-   * @throws IllegalStateException if somebody is driving already
-   * @throws AssertionError with the state of the environment if the condition does not come true,
-   *     because the time is over or because nothing is left that could happen
+   * @param condition checked at the start, and after each task and timer
+   * @param max the maximum virtual time to advance; not negative
+   * @throws IllegalStateException if the environment is already being driven
+   * @throws AssertionError if the condition is still false and no more work is due within {@code
+   *     max}; the message describes the pending work
    */
   public void runUntil(BooleanSupplier condition, Duration max) {
     beginDriving();
@@ -297,13 +284,11 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * As {@link #runUntil(BooleanSupplier, Duration)} until the stage is complete.
+   * Like {@link #runUntil(BooleanSupplier, Duration)}, but runs until a stage completes and returns
+   * its result.
    *
-   * @param <T> the type of its result
-   * @param stage what to wait for
-   * @param max how far virtual time may go on at most
-   * @return its result
-   * @throws CompletionException if it completed exceptionally, with that exception as its cause
+   * @param max the maximum virtual time to advance
+   * @throws CompletionException if the stage failed, with the failure as its cause
    */
   public <T extends @Nullable Object> T await(CompletionStage<T> stage, Duration max) {
     CompletableFuture<T> future = stage.toCompletableFuture();
@@ -312,14 +297,14 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /**
-   * Runs tasks, and timers that are due, as other threads submit them, until a condition holds.
-   * Virtual time stands still: it is for the test to say when it goes on.
+   * Runs tasks and due timers as other threads submit them, until a condition holds. Virtual time
+   * does not advance.
    *
    * @param condition checked about once a millisecond and after each task
-   * @param realMax how long this may take at most, in real time
-   * @throws IllegalStateException if somebody is driving already
-   * @throws AssertionError with the state of the environment if the condition does not come true,
-   *     or the thread is interrupted (its flag is kept)
+   * @param realMax the timeout, in real time
+   * @throws IllegalStateException if the environment is already being driven
+   * @throws AssertionError on timeout, or if the thread is interrupted; its interrupt status is
+   *     preserved
    */
   public void pumpUntil(BooleanSupplier condition, Duration realMax) {
     beginDriving();

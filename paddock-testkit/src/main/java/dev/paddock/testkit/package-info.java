@@ -1,29 +1,25 @@
 /**
- * For tests: of code that uses Paddock, of storage backends, and of Paddock itself.
+ * Test support for applications that use Paddock, and for storage backends. Start with {@link
+ * dev.paddock.testkit.InMemoryPaddock}, which runs caches without a server.
  *
  * <ul>
- *   <li>{@link dev.paddock.testkit.InMemoryPaddock}: a Paddock without a server, on real or virtual
- *       time; start here;
- *   <li>{@link dev.paddock.testkit.VirtualEnvironment}: virtual time on one thread, seeded; {@link
- *       dev.paddock.testkit.RealTimeEnvironment} and {@link dev.paddock.testkit.SkewedEnvironment}
- *       (a wrong clock) beside it;
- *   <li>{@link dev.paddock.testkit.InMemoryRedis}: a model of a server that runs the real scripts;
- *       {@link dev.paddock.testkit.RequestInterceptor} decides the {@link
- *       dev.paddock.testkit.RequestFate} of each {@link dev.paddock.testkit.RedisRequest};
- *   <li>{@link dev.paddock.testkit.RedisServerProcess}: a real server that can be paused, killed
- *       and restarted; {@link dev.paddock.testkit.ServerClocks} moves its clock, {@link
- *       dev.paddock.testkit.PrimaryWithReplicas} and {@link dev.paddock.testkit.SentinelGroup} are
- *       several of them; {@link dev.paddock.testkit.CommandCounter} counts what it is sent, {@link
- *       dev.paddock.testkit.FaultProxy} spoils what passes;
- *   <li>{@link dev.paddock.testkit.ServerRelease}: servers of other releases. Needs JUnit;
- *   <li>{@link dev.paddock.testkit.RedisClusterProcess}: a real cluster, whose slots move in stages
- *       and whose masters can be killed;
- *   <li>{@link dev.paddock.testkit.SelfSignedCertificate}: what a server takes that speaks TLS;
- *   <li>{@link dev.paddock.testkit.RedisConsole}, {@link dev.paddock.testkit.RedisCommands}, {@link
- *       dev.paddock.testkit.KeyState}: raw commands and keys, of a model or a real server;
- *   <li>{@link dev.paddock.testkit.FillStoreTck}: the contract of a store, with its {@link
- *       dev.paddock.testkit.FillStoreHarness}, ready for real servers as {@link
- *       dev.paddock.testkit.RedisServerHarness}. Needs JUnit and AssertJ.
+ *   <li><b>Time.</b> {@link dev.paddock.testkit.VirtualEnvironment} provides deterministic virtual
+ *       time, {@link dev.paddock.testkit.RealTimeEnvironment} real time, and {@link
+ *       dev.paddock.testkit.SkewedEnvironment} a skewed clock.
+ *   <li><b>In-memory Redis.</b> {@link dev.paddock.testkit.InMemoryRedis} runs Paddock's real
+ *       scripts, and a {@link dev.paddock.testkit.RequestInterceptor} delays, drops or repeats its
+ *       requests.
+ *   <li><b>Real servers.</b> {@link dev.paddock.testkit.RedisServerProcess}, {@link
+ *       dev.paddock.testkit.PrimaryWithReplicas}, {@link dev.paddock.testkit.SentinelGroup} and
+ *       {@link dev.paddock.testkit.RedisClusterProcess} start servers that you can pause, kill and
+ *       restart. {@link dev.paddock.testkit.ServerRelease}, which needs JUnit, selects a version,
+ *       and {@link dev.paddock.testkit.SelfSignedCertificate} supports TLS.
+ *   <li><b>Fault injection.</b> {@link dev.paddock.testkit.FaultProxy} injects network faults, and
+ *       {@link dev.paddock.testkit.ServerClocks} shifts a server's clock.
+ *   <li><b>Inspection.</b> {@link dev.paddock.testkit.RedisConsole} sends raw commands, and {@link
+ *       dev.paddock.testkit.CommandCounter} counts those that a server receives.
+ *   <li><b>Conformance suites.</b> Backends extend {@link dev.paddock.testkit.FillStoreTck} or
+ *       {@link dev.paddock.testkit.LeaseStoreTck}, which need JUnit and AssertJ.
  * </ul>
  */
 @NullMarked
