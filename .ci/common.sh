@@ -5,7 +5,7 @@
 # shellcheck shell=bash disable=SC2034
 source build/project.sh
 
-released_commit=7cee91575ee6faa335f20e1bed28ae04537c9796
+released_commit=1af52db5c5a24924f2fa7626143f3e9ef26ece48
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/paddock-build
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 short_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)

@@ -9,7 +9,7 @@
   </parent>
 
   <artifactId>paddock-compatibility-tests</artifactId>
-  <description>Checks names and stored data against the last release; not published.</description>
+  <description>Checks names and stored data against the releases; not published.</description>
 
   <properties>
     <!-- As in an application, dependencies do not all have their newest version. -->
@@ -87,6 +87,11 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -52,6 +52,11 @@ public class Catalog {
     return new Book(title, book.price(), book.published(), new ArrayList<>(book.authors()));
   }
 
+  @Cacheable(cacheNames = "fields", key = "#id")
+  public FieldValues fields(long id, String title) {
+    return FieldValues.sample(title);
+  }
+
   @CacheEvict("books")
   public void evict(String id) {}
 

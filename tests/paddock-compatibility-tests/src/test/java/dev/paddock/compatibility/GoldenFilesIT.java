@@ -8,6 +8,7 @@ import static dev.paddock.compatibility.Recorder.HIGH_TOKEN;
 import static dev.paddock.compatibility.Recorder.OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Cache;
 import dev.paddock.FillTimeoutException;
@@ -15,72 +16,66 @@ import dev.paddock.compatibility.Catalog.Book;
 import dev.paddock.jdbc.FenceTable;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.json.JsonMapper;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks this version against the names and data that {@link Recorder} took from the release. */
+/** Checks this version against the names and data that {@link Recorder} took from a release. */
+@ParameterizedClass
+@EnumSource(Release.class)
 final class GoldenFilesIT {
-  private static final Path RELEASED = Path.of("src/test/resources/released");
   private static final String OTHER_OWNER = "b".repeat(32);
   private static final Book OLD_BOOK = Book.titled("old");
 
   private static Deployment deployment;
   private static Application application;
 
-  @BeforeAll
-  static void restore() {
-    deployment = new Deployment();
-    application = deployment.application;
-    snapshot("redis.json").restore(deployment.redis.console());
-    deployment.redlock.forEach(node -> snapshot("redlock.json").restore(node.console()));
+  private final Release release;
+
+  GoldenFilesIT(Release release) {
+    this.release = release;
   }
 
-  @AfterAll
+  @BeforeParameterizedClassInvocation
+  static void restore(Release release) {
+    deployment = new Deployment();
+    application = deployment.application;
+    release.snapshot("redis.json").restore(deployment.redis.console());
+    deployment.redlock.forEach(node -> release.snapshot("redlock.json").restore(node.console()));
+  }
+
+  @AfterParameterizedClassInvocation
   static void stop() {
     deployment.close();
   }
 
-  private static RedisSnapshot snapshot(String file) {
-    return JsonMapper.shared().readValue(RELEASED.resolve(file), RedisSnapshot.class);
-  }
-
-  private static void assertKept(String file, Set<String> current) throws IOException {
-    List<String> released = Files.readAllLines(RELEASED.resolve(file));
-    assertThat(released).isNotEmpty();
-    assertThat(released.stream().filter(name -> !current.contains(name)))
-        .as("released names in %s that no longer exist", file)
-        .isEmpty();
-  }
-
   @Test
   void springProperties_areKept() throws IOException {
-    assertKept("spring-properties.txt", PublicNames.springProperties());
+    release.assertNamesKept("spring-properties.txt", PublicNames.springProperties());
   }
 
   @Test
   void meters_areKept() throws IOException {
-    assertKept("meters.txt", PublicNames.meters(application));
+    release.assertNamesKept("meters.txt", PublicNames.meters(application));
   }
 
   @Test
   void cliOptions_areKept() throws IOException {
-    assertKept("cli-options.txt", PublicNames.cliOptions());
+    release.assertNamesKept("cli-options.txt", PublicNames.cliOptions());
   }
 
   @Test
   void jsonFields_areKept() throws Exception {
-    assertKept("json-fields.txt", PublicNames.jsonFields(deployment));
-    assertKept("report-fields.txt", PublicNames.reportFields());
+    release.assertNamesKept("json-fields.txt", PublicNames.jsonFields(deployment));
+    release.assertNamesKept("report-fields.txt", PublicNames.reportFields());
   }
 
   @Test
@@ -105,6 +100,18 @@ final class GoldenFilesIT {
   void tagMarkers_stillInvalidate() {
     assertThat(application.getIfPresent("outdated")).isNull();
     assertThat(application.cleared.getIfPresent("key")).isNull();
+    if (release != Release.FIRST) {
+      assertMarkerVersionRevealsALostMarker();
+    }
+  }
+
+  private static void assertMarkerVersionRevealsALostMarker() {
+    assertThat(application.getIfPresent("marker lost")).isEqualTo("old");
+    assertThat(deployment.redis.console().command("DEL", "pdk:tag:texts:marker lost"))
+        .isEqualTo(1L);
+    await()
+        .atMost(Application.TIMEOUT)
+        .until(() -> application.getIfPresent("marker lost") == null);
   }
 
   @Test
@@ -125,6 +132,18 @@ final class GoldenFilesIT {
     assertThat(catalog.optional(1, "new")).contains(OLD_BOOK);
     assertThat(catalog.future(1, "new").join()).isEqualTo("old");
     assertThat(catalog.shelf(1, "new").getLabel()).isEqualTo("old");
+    if (release != Release.FIRST) {
+      assertValueStoredByFieldsIsAHit();
+    }
+  }
+
+  private static void assertValueStoredByFieldsIsAHit() {
+    FieldValues value = application.catalog.fields(1, "new");
+    FieldValues expected = FieldValues.sample("old");
+    assertThat(value).usingRecursiveComparison().isEqualTo(expected);
+    assertThat(value.scalars().toArray()).isEqualTo(expected.scalars().toArray());
+    assertThat(value.descending()).containsExactly("b", "a");
+    assertThat(value.sameBook()).isSameAs(value.book());
   }
 
   @Test
@@ -160,7 +179,7 @@ final class GoldenFilesIT {
     FenceTable table = FenceTable.create();
     try (Connection connection = DriverManager.getConnection("jdbc:h2:mem:");
         Statement statement = connection.createStatement()) {
-      statement.execute(Files.readString(RELEASED.resolve("fence-table.sql")));
+      statement.execute(Files.readString(release.file("fence-table.sql")));
       connection.setAutoCommit(false);
       assertThat(table.pass(connection, "Report", 6, OWNER).accepted()).isFalse();
       assertThat(table.pass(connection, "Report", 7, OTHER_OWNER).accepted()).isFalse();

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.springframework.context.ApplicationContext;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import tools.jackson.databind.JsonNode;
@@ -64,12 +65,22 @@ final class PublicNames {
     application.texts.getAll(
         List.of("bulk"), observations.observedBulk("texts", (keys, context) -> Map.of()));
     lease(application, "metered").release();
+    return meters(application.context, "texts");
+  }
 
+  /** The meters of an adopted cache, its outbox and its load limit. */
+  static Set<String> meters(AdoptedApplication application) {
+    application.get("blocking", "metered", "value");
+    application.get("withLoadLimit", "metered", "value");
+    return meters(application.context, "products");
+  }
+
+  private static Set<String> meters(ApplicationContext context, String cacheName) {
     Set<String> names = new TreeSet<>();
-    for (Meter meter : application.context.getBean(MeterRegistry.class).getMeters()) {
+    for (Meter meter : context.getBean(MeterRegistry.class).getMeters()) {
       Meter.Id id = meter.getId();
       String cache = id.getTag("cache");
-      boolean ours = cache == null ? id.getName().startsWith("paddock.") : cache.equals("texts");
+      boolean ours = cache == null ? id.getName().startsWith("paddock.") : cache.equals(cacheName);
       if (ours && id.getTag("le") == null) {
         String name = id.getName() + " " + id.getType();
         names.add(id.getBaseUnit() == null ? name : name + " in " + id.getBaseUnit());
@@ -112,13 +123,7 @@ final class PublicNames {
     Set<String> names = new TreeSet<>();
     String redis = " --timeout 30s --redis " + deployment.redis.uri();
     try (Lease lease = lease(application, "shown")) {
-      String port = application.context.getEnvironment().getProperty("local.server.port");
-      for (String route : List.of("paddock", "paddock/texts", "health/paddock")) {
-        URL url = URI.create("http://127.0.0.1:" + port + "/actuator/" + route).toURL();
-        addFields("/actuator/" + route + " ", JSON.readTree(read(url)), names);
-      }
-      // Named after the caches that happen to exist; /actuator/paddock/texts has their fields.
-      names.removeIf(name -> name.startsWith("/actuator/paddock .caches."));
+      addRoutes(application.context, "texts", names);
       addOutput("lease show", "shown" + redis, names);
       addOutput("lease list", redis, names);
       addOutput("lease watch", "shown --for 100ms" + redis, names);
@@ -135,11 +140,32 @@ final class PublicNames {
     return names;
   }
 
+  /** The actuator's fields for an adopted cache, its outbox and its load limit. */
+  static Set<String> jsonFields(AdoptedApplication application) throws IOException {
+    application.get("blocking", "shown", "value");
+    application.get("withLoadLimit", "shown", "value");
+    Set<String> names = new TreeSet<>();
+    addRoutes(application.context, "products", names);
+    return names;
+  }
+
+  private static void addRoutes(ApplicationContext context, String cache, Set<String> names)
+      throws IOException {
+    String port = context.getEnvironment().getProperty("local.server.port");
+    for (String route : List.of("paddock", "paddock/" + cache, "health/paddock")) {
+      URL url = URI.create("http://127.0.0.1:" + port + "/actuator/" + route).toURL();
+      addFields("/actuator/" + route + " ", JSON.readTree(read(url)), names);
+    }
+    // Named after the caches that happen to exist; the cache's own route has their fields.
+    names.removeIf(name -> name.startsWith("/actuator/paddock .caches."));
+  }
+
   /** The fields of the reports of demo and soak, read from their types because runs take long. */
   static Set<String> reportFields() throws ClassNotFoundException {
     Set<String> names = new TreeSet<>();
     addComponents("demo ", Class.forName("dev.paddock.cli.demo.JsonReport"), names);
     addComponents("soak ", Class.forName("dev.paddock.cli.soak.Report"), names);
+    addComponents("soak outbox ", Class.forName("dev.paddock.cli.soak.OutboxReport"), names);
     return names;
   }
 

@@ -20,8 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.springframework.cache.CacheManager;
-import tools.jackson.core.json.JsonWriteFeature;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Writes the golden files with the Paddock on the class path. Run it only on a release. */
 public final class Recorder {
@@ -35,18 +33,13 @@ public final class Recorder {
 
   /** Takes the directory to write to. */
   public static void main(String[] args) throws Exception {
-    Path directory = Path.of(args[0]);
+    Path directory = Files.createDirectories(Path.of(args[0]));
     try (Deployment deployment = new Deployment()) {
       Files.write(directory.resolve("spring-properties.txt"), PublicNames.springProperties());
       Files.write(directory.resolve("meters.txt"), PublicNames.meters(deployment.application));
       Files.write(directory.resolve("cli-options.txt"), PublicNames.cliOptions());
       Files.write(directory.resolve("report-fields.txt"), PublicNames.reportFields());
-      Set<String> fields = PublicNames.jsonFields(deployment);
-      Files.write(
-          directory.resolve("json-fields.txt"),
-          fields.stream()
-              .filter(field -> fields.stream().noneMatch(typed -> typed.startsWith(field + " ")))
-              .toList());
+      writeFields(directory.resolve("json-fields.txt"), PublicNames.jsonFields(deployment));
     }
     try (Deployment deployment = new Deployment()) {
       writeLocks(deployment);
@@ -54,7 +47,7 @@ public final class Recorder {
       writeSpringValues(deployment.application);
       deployment.writeFenced(7, OWNER);
       deployment.application.startLoad("loading");
-      save(directory.resolve("redis.json"), RedisSnapshot.take(deployment.redis.console(), "*"));
+      RedisSnapshot.take(deployment.redis.console(), "*").save(directory.resolve("redis.json"));
       // Without the membership record, which is tied to one run of one server.
       var redlock = RedisSnapshot.take(deployment.redlock.get(0).console(), "pdk:{redlock}:[cl]*");
       // Of the 1,024 counters, only those that were used.
@@ -63,10 +56,56 @@ public final class Recorder {
           .get("pdk:{redlock}:c")
           .values()
           .removeIf(token -> Long.parseLong(token) < HIGH_TOKEN);
-      save(directory.resolve("redlock.json"), redlock);
+      redlock.save(directory.resolve("redlock.json"));
       deployment.application.finishLoad("old");
     }
     Files.write(directory.resolve("fence-table.sql"), fenceTable());
+    writeAdoptedNames(directory);
+    writeAdoptedData(directory);
+    OutboxRecording.write(directory);
+  }
+
+  /** Leaves out a field's bare name if it is also listed with its type. */
+  private static void writeFields(Path file, Set<String> fields) throws IOException {
+    Files.write(
+        file,
+        fields.stream()
+            .filter(field -> fields.stream().noneMatch(typed -> typed.startsWith(field + " ")))
+            .toList());
+  }
+
+  private static void writeAdoptedNames(Path directory) throws Exception {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        OutboxDatabase database = OutboxDatabase.empty();
+        AdoptedApplication application =
+            AdoptedApplication.withAllFeatures(redis.uri(), database.dataSource)) {
+      Files.write(directory.resolve("adopted-meters.txt"), PublicNames.meters(application));
+      writeFields(
+          directory.resolve("adopted-json-fields.txt"), PublicNames.jsonFields(application));
+    }
+  }
+
+  private static void writeAdoptedData(Path directory) throws IOException {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        AdoptedApplication application =
+            new AdoptedApplication(AdoptedApplication.on(redis.uri()))) {
+      application.get("blocking", "loaded", "old");
+      application.get("blocking", "absent", null);
+      for (String method : List.of("blocking", "withCoolDown")) {
+        application.startLoad(method, "failed");
+        application.failLoad();
+      }
+      for (String method : List.of("blocking", "sync", "future", "syncFuture")) {
+        application.startLoad(method, "loading-" + method);
+      }
+      // The lease to replace a value names that value.
+      redis.console().command("SET", "products::repairing", "unreadable");
+      application.startLoad("blocking", "repairing");
+      RedisSnapshot.take(redis.console(), "*").save(directory.resolve("adopted.json"));
+
+      application.startLoad("withLoadLimit", "first");
+      RedisSnapshot.take(redis.console(), "pdk:limit:*").save(directory.resolve("permits.json"));
+    }
   }
 
   private static void writeValues(Application application) {
@@ -78,6 +117,7 @@ public final class Recorder {
     application.put("stale", "old");
     application.texts.expire("stale");
     application.get("tagged", "old");
+    application.get("marker lost", "old");
     application.get("outdated", "old");
     application.invalidateTag("outdated");
     application.cleared.put("key", "old");
@@ -95,6 +135,7 @@ public final class Recorder {
     catalog.optional(1, "old");
     catalog.future(1, "old").join();
     catalog.shelf(1, "old");
+    catalog.fields(1, "old");
     application
         .context
         .getBean(CacheManager.class)
@@ -143,14 +184,5 @@ public final class Recorder {
       }
     }
     return script;
-  }
-
-  private static void save(Path file, RedisSnapshot snapshot) throws IOException {
-    String json =
-        JsonMapper.shared()
-            .writerWithDefaultPrettyPrinter()
-            .with(JsonWriteFeature.ESCAPE_NON_ASCII)
-            .writeValueAsString(snapshot);
-    Files.writeString(file, json + "\n");
   }
 }

@@ -7,10 +7,16 @@ package dev.paddock.compatibility;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.testkit.RedisConsole;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The strings and hashes of a Redis server. Each character stands for one byte. */
 record RedisSnapshot(
@@ -20,6 +26,8 @@ record RedisSnapshot(
   private static final int LOAD_START = 32;
   private static final int LEASE_DEADLINE = 61;
   private static final int DIGITS = 16;
+  private static final Pattern LEASE_RECORD = Pattern.compile("[0-9a-f-]{32} [0-9a-f]{16} ");
+  private static final Pattern PERMIT_TIME = Pattern.compile("[ :]0*(\\d{13})\\b");
 
   static RedisSnapshot take(RedisConsole redis, String pattern) {
     var snapshot = new RedisSnapshot(System.currentTimeMillis(), new TreeMap<>(), new TreeMap<>());
@@ -45,10 +53,15 @@ record RedisSnapshot(
         (key, recorded) -> {
           StringBuilder value = new StringBuilder(recorded);
           if (recorded.startsWith("PDK1")) {
-            shift(value, SOFT_EXPIRY, age);
-            shift(value, LOAD_START, age);
-          } else if (key.startsWith("pdk:{")) {
-            shift(value, LEASE_DEADLINE, age);
+            shift(value, SOFT_EXPIRY, DIGITS, age);
+            shift(value, LOAD_START, DIGITS, age);
+          } else if (LEASE_RECORD.matcher(recorded).lookingAt()) {
+            shift(value, LEASE_DEADLINE, DIGITS, age);
+          } else if (recorded.startsWith("PDL1")) {
+            PERMIT_TIME
+                .matcher(recorded)
+                .results()
+                .forEach(time -> shift(value, time.start(1), time.group(1).length(), age));
           }
           redis.command("SET", bytes(key), bytes(value.toString()), "EX", ttl);
         });
@@ -60,9 +73,22 @@ record RedisSnapshot(
         });
   }
 
-  private static void shift(StringBuilder value, int offset, long millis) {
-    long time = Long.parseLong(value.substring(offset, offset + DIGITS));
-    value.replace(offset, offset + DIGITS, String.format(Locale.ROOT, "%016d", time + millis));
+  /** Zero stands for "none" and stays. */
+  private static void shift(StringBuilder value, int offset, int digits, long millis) {
+    long time = Long.parseLong(value.substring(offset, offset + digits));
+    if (time != 0) {
+      String shifted = String.format(Locale.ROOT, "%0" + digits + "d", time + millis);
+      value.replace(offset, offset + digits, shifted);
+    }
+  }
+
+  void save(Path file) throws IOException {
+    String json =
+        JsonMapper.shared()
+            .writerWithDefaultPrettyPrinter()
+            .with(JsonWriteFeature.ESCAPE_NON_ASCII)
+            .writeValueAsString(this);
+    Files.writeString(file, json + "\n");
   }
 
   private static String text(Object reply) {

@@ -21,18 +21,23 @@ import java.util.Collections;
 import java.util.List;
 import tools.jackson.databind.json.JsonMapper;
 
-/** An {@link Application} in a child JVM that runs the jars of the last release. */
-final class ReleasedProcess implements AutoCloseable {
+/** An application in a child JVM that runs the jars of a release. */
+final class ReleasedProcess<T> implements AutoCloseable {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final String REPLY = "reply ";
 
   record Request(String method, List<Object> arguments) {}
 
+  private final Class<T> type;
   private final Process process;
 
-  ReleasedProcess(String redisUri) throws Exception {
+  /** The type is {@link Operations} or {@link AdoptedOperations}, and selects the application. */
+  ReleasedProcess(Release release, Class<T> type, String redisUri) throws Exception {
+    this.type = type;
     Process baseline =
-        new ProcessBuilder("../../.ci/baseline").redirectError(Redirect.INHERIT).start();
+        new ProcessBuilder("../../.ci/baseline", release.commit)
+            .redirectError(Redirect.INHERIT)
+            .start();
     String jars = baseline.inputReader(UTF_8).readLine();
     assertThat(baseline.waitFor()).as("exit code of .ci/baseline").isZero();
 
@@ -49,23 +54,24 @@ final class ReleasedProcess implements AutoCloseable {
                 "-cp",
                 String.join(File.pathSeparator, classPath),
                 getClass().getName(),
+                type.getName(),
                 redisUri)
             .redirectErrorStream(true)
             .start();
     assertThat(Path.of(readReply())).as("the child's paddock-core").startsWith(Path.of(jars));
   }
 
-  Operations operations() {
-    return (Operations)
+  T operations() {
+    return type.cast(
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {Operations.class},
+            new Class<?>[] {type},
             (proxy, method, arguments) -> {
               var request =
                   new Request(method.getName(), arguments == null ? List.of() : List.of(arguments));
               process.outputWriter(UTF_8).append(JSON.writeValueAsString(request) + "\n").flush();
               return readReply();
-            });
+            }));
   }
 
   private String readReply() throws IOException {
@@ -91,15 +97,18 @@ final class ReleasedProcess implements AutoCloseable {
   /** Answers requests from standard input until it is closed. */
   public static void main(String[] args) throws Exception {
     BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-    try (Application application = new Application(args[0])) {
+    Class<?> type = Class.forName(args[0]);
+    try (AutoCloseable application =
+        type == Operations.class
+            ? new Application(args[1])
+            : new AdoptedApplication(AdoptedApplication.on(args[1]))) {
       reply(location(Paddock.class));
       for (String line; (line = requests.readLine()) != null; ) {
         Request request = JSON.readValue(line, Request.class);
         Class<?>[] types =
             Collections.nCopies(request.arguments().size(), String.class).toArray(Class<?>[]::new);
         reply(
-            Operations.class
-                .getMethod(request.method(), types)
+            type.getMethod(request.method(), types)
                 .invoke(application, request.arguments().toArray()));
       }
     }

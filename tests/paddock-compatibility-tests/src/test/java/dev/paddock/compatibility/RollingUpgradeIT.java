@@ -12,7 +12,9 @@ import dev.paddock.Codecs;
 import dev.paddock.Paddock;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -20,38 +22,43 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A process of the last release and one of this version share a Redis, in either role. */
+/** A process of a release and one of this version share a Redis, in either role. */
 @Tag("full")
-@ParameterizedClass(name = "release goes first: {0}")
-@ValueSource(booleans = {true, false})
+@ParameterizedClass(name = "{0} goes first: {1}")
+@CsvSource({"FIRST, true", "FIRST, false", "SECOND, true", "SECOND, false"})
 final class RollingUpgradeIT {
+  private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
+      new EnumMap<>(Release.class);
   private static Deployment deployment;
-  private static ReleasedProcess released;
 
+  private final Release release;
   private final boolean releaseFirst;
   private final Operations first;
   private final Operations second;
   private final String key = UUID.randomUUID().toString();
 
-  RollingUpgradeIT(boolean releaseFirst) {
+  RollingUpgradeIT(Release release, boolean releaseFirst) {
+    this.release = release;
     this.releaseFirst = releaseFirst;
-    first = releaseFirst ? released.operations() : deployment.application;
-    second = releaseFirst ? deployment.application : released.operations();
+    Operations released = RELEASED.get(release).operations();
+    first = releaseFirst ? released : deployment.application;
+    second = releaseFirst ? deployment.application : released;
   }
 
   @BeforeAll
   static void start() throws Exception {
     deployment = new Deployment();
-    released = new ReleasedProcess(deployment.redis.uri());
+    for (Release release : Release.values()) {
+      RELEASED.put(
+          release, new ReleasedProcess<>(release, Operations.class, deployment.redis.uri()));
+    }
   }
 
   @AfterAll
   static void stop() {
-    if (released != null) {
-      released.close();
-    }
+    RELEASED.values().forEach(ReleasedProcess::close);
     deployment.close();
   }
 
@@ -74,12 +81,12 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void springValueStoredByFields_isReloadedOnceByTheReleaseAndThenShared() {
+  void springValueStoredByFields_isSharedAfterOneReloadByTheFirstRelease() {
     first.getAnnotatedImmutable(key, "first");
-    String loadedByRelease = releaseFirst ? "first" : "second";
-    assertThat(second.getAnnotatedImmutable(key, "second")).isEqualTo(loadedByRelease);
-    assertThat(first.getAnnotatedImmutable(key, "third")).isEqualTo(loadedByRelease);
-    assertThat(second.getAnnotatedImmutable(key, "fourth")).isEqualTo(loadedByRelease);
+    String shared = release == Release.FIRST && !releaseFirst ? "second" : "first";
+    assertThat(second.getAnnotatedImmutable(key, "second")).isEqualTo(shared);
+    assertThat(first.getAnnotatedImmutable(key, "third")).isEqualTo(shared);
+    assertThat(second.getAnnotatedImmutable(key, "fourth")).isEqualTo(shared);
   }
 
   @Test

@@ -1,0 +1,182 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.compatibility;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.cache.Cache;
+import org.springframework.cache.annotation.CachingConfigurer;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.cache.interceptor.SimpleCacheErrorHandler;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.data.redis.serializer.SerializationException;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+
+/** An application that caches with Spring's own Redis cache manager, which Paddock adopts. */
+final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
+  @EnableAutoConfiguration
+  @EnableCaching
+  @Import(Products.class)
+  static class Beans implements CachingConfigurer {
+    /** Treats an unreadable value as a miss, and hides no other error. */
+    @Override
+    public CacheErrorHandler errorHandler() {
+      return new SimpleCacheErrorHandler() {
+        @Override
+        public void handleCacheGetError(RuntimeException error, Cache cache, Object key) {
+          if (!(error instanceof SerializationException)) {
+            throw error;
+          }
+        }
+      };
+    }
+  }
+
+  private record Load(CompletableFuture<String> source, CompletableFuture<String> call) {}
+
+  final ConfigurableApplicationContext context;
+  final Products products;
+
+  private final ExecutorService callers = Executors.newCachedThreadPool();
+  private final Deque<Load> loads = new ArrayDeque<>();
+
+  AdoptedApplication(SpringApplicationBuilder builder) {
+    context = builder.run();
+    products = context.getBean(Products.class);
+  }
+
+  static SpringApplicationBuilder on(String redisUri) {
+    return withoutCacheType(redisUri).properties("spring.cache.type=redis");
+  }
+
+  /** Leases last so long that no test sees one expire. */
+  static SpringApplicationBuilder withoutCacheType(String redisUri) {
+    return new SpringApplicationBuilder(Beans.class)
+        .web(WebApplicationType.NONE)
+        .properties(
+            "spring.data.redis.url=" + redisUri,
+            "spring.cache.redis.time-to-live=1h",
+            "paddock.defaults.lease-time=5m",
+            "paddock.defaults.max-load-time=1h",
+            "paddock.caches.cooling.cool-down=1h",
+            "paddock.load-limits.database.permits=2",
+            "paddock.load-limits.database.lease-time=1m",
+            "paddock.caches.limited.load-limit=database",
+            "paddock.caches.impatient.load-limit=database",
+            "paddock.caches.impatient.max-wait=1s");
+  }
+
+  static SpringApplicationBuilder withOutbox(
+      SpringApplicationBuilder builder, DataSource database) {
+    return builder
+        .properties("paddock.outbox.enabled=true", "spring.application.name=shop")
+        .initializers(
+            (GenericApplicationContext context) -> {
+              context.registerBean(DataSource.class, () -> database);
+              context.registerBean(
+                  JdbcTransactionManager.class, () -> new JdbcTransactionManager(database));
+            });
+  }
+
+  /** Starts the application with the actuator and an outbox, for their names. */
+  static AdoptedApplication withAllFeatures(String redisUri, DataSource database) {
+    return new AdoptedApplication(
+        withOutbox(on(redisUri), database).web(WebApplicationType.SERVLET));
+  }
+
+  private String call(String method, String key, Supplier<CompletableFuture<String>> source) {
+    return switch (method) {
+      case "blocking" -> products.blocking(key, source);
+      case "sync" -> products.sync(key, source);
+      case "future" -> products.future(key, source).join();
+      case "syncFuture" -> products.syncFuture(key, source).join();
+      case "withCoolDown" -> products.withCoolDown(key, source);
+      case "withLoadLimit" -> products.withLoadLimit(key, source);
+      case "withLoadLimitAndShortWait" -> products.withLoadLimitAndShortWait(key, source);
+      default -> throw new IllegalArgumentException(method);
+    };
+  }
+
+  @Override
+  public String get(String method, String key, String value) {
+    return await(
+        CompletableFuture.supplyAsync(
+            () -> call(method, key, () -> completedFuture(value)), callers));
+  }
+
+  @Override
+  public void startLoad(String method, String key) {
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
+    CompletableFuture<String> source = new CompletableFuture<>();
+    Supplier<CompletableFuture<String>> gate =
+        () -> {
+          started.complete(true);
+          return source;
+        };
+    var call = CompletableFuture.supplyAsync(() -> call(method, key, gate), callers);
+    loads.push(new Load(source, call));
+    Object first = await(CompletableFuture.anyOf(started, call));
+    if (!started.isDone()) {
+      throw new AssertionError("the call returned " + first + " without running its method");
+    }
+  }
+
+  @Override
+  public String finishLoad(String value) {
+    Load load = loads.pop();
+    load.source.complete(value);
+    return await(load.call);
+  }
+
+  @Override
+  public void failLoad() {
+    Load load = loads.pop();
+    IOException failure = new IOException("the source is down");
+    load.source.completeExceptionally(failure);
+    assertThatThrownBy(() -> await(load.call)).hasRootCause(failure);
+  }
+
+  private static <T> T await(CompletableFuture<T> future) {
+    return future.orTimeout(Application.TIMEOUT.toSeconds(), SECONDS).join();
+  }
+
+  @Override
+  public void put(String key, String value) {
+    products.put(key, value);
+  }
+
+  @Override
+  public void evict(String key) {
+    products.evict(key);
+  }
+
+  @Override
+  public void clear() {
+    products.clear();
+  }
+
+  @Override
+  public void close() {
+    loads.forEach(load -> load.source.cancel(false));
+    callers.shutdownNow();
+    context.close();
+  }
+}

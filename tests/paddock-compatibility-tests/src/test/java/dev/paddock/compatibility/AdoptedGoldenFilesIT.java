@@ -1,0 +1,112 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.compatibility;
+
+import static dev.paddock.compatibility.Application.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.paddock.LoadFailedException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks adopted caches against the names and data that {@link Recorder} took from a release. */
+@ParameterizedClass
+@EnumSource(value = Release.class, from = "SECOND")
+final class AdoptedGoldenFilesIT {
+  private static RedisServerProcess redis;
+  private static OutboxDatabase database;
+  private static AdoptedApplication application;
+
+  private final AdoptedKeys keys = new AdoptedKeys(redis.console());
+  private final Release release;
+
+  AdoptedGoldenFilesIT(Release release) {
+    this.release = release;
+  }
+
+  @BeforeParameterizedClassInvocation
+  static void start(Release release) throws Exception {
+    redis = RedisServerProcess.start();
+    release.snapshot("adopted.json").restore(redis.console());
+    database = OutboxDatabase.empty();
+    application = AdoptedApplication.withAllFeatures(redis.uri(), database.dataSource);
+  }
+
+  @AfterParameterizedClassInvocation
+  static void stop() {
+    application.close();
+    database.close();
+    redis.close();
+  }
+
+  @Test
+  void metersAndJsonFields_areKept() throws Exception {
+    release.assertNamesKept("adopted-meters.txt", PublicNames.meters(application));
+    release.assertNamesKept("adopted-json-fields.txt", PublicNames.jsonFields(application));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"blocking", "sync", "future", "syncFuture"})
+  void filledValues_areHits(String method) {
+    assertThat(application.get(method, "loaded", "new")).isEqualTo("old");
+    assertThat(application.get(method, "absent", "new")).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "blocking, loading-blocking",
+    "sync, loading-sync",
+    "future, loading-future",
+    "syncFuture, loading-syncFuture",
+    "blocking, repairing"
+  })
+  void liveLease_makesCallersWaitUntilAnEviction(String method, String key) {
+    String redisKey = "products::" + key;
+    var call = CompletableFuture.supplyAsync(() -> application.get(method, key, "new"));
+    await().atMost(TIMEOUT).until(() -> call.isDone() || keys.isAwaited(redisKey));
+    assertThat(call).isNotDone();
+
+    application.evict(key);
+    assertThat(call).succeedsWithin(TIMEOUT).isEqualTo("new");
+  }
+
+  @Test
+  void releasedLease_isTakenAgain() {
+    assertThat(application.get("blocking", "failed", "new")).isEqualTo("new");
+    keys.awaitValue("products::failed", "new");
+  }
+
+  @Test
+  void coolDown_continues() {
+    assertThatThrownBy(() -> application.get("withCoolDown", "failed", "new"))
+        .cause()
+        .isInstanceOf(LoadFailedException.class);
+  }
+
+  @Test
+  void permitOfTheRelease_countsTowardTheLimit() {
+    // A permit lasts a minute at most, so it is restored only now.
+    release.snapshot("permits.json").restore(redis.console());
+    application.startLoad("withLoadLimit", "second");
+    try {
+      assertThatThrownBy(() -> application.get("withLoadLimitAndShortWait", "third", "new"))
+          .cause()
+          .isInstanceOf(TooManyLoadsException.class);
+    } finally {
+      application.finishLoad("new");
+    }
+  }
+}

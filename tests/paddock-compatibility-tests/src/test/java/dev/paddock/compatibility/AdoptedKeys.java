@@ -1,0 +1,40 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.compatibility;
+
+import static dev.paddock.compatibility.Application.TIMEOUT;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.awaitility.Awaitility.await;
+
+import dev.paddock.testkit.RedisConsole;
+import java.util.List;
+import org.springframework.data.redis.serializer.RedisSerializer;
+
+/** Reads the Redis keys of adopted caches, as docs/internals/protocol.md describes them. */
+record AdoptedKeys(RedisConsole redis) {
+  private static final int AWAITED = 112;
+
+  /** The value that Spring would read, or null. */
+  Object value(String key) {
+    return RedisSerializer.java().deserialize((byte[]) redis.command("GET", key));
+  }
+
+  /** Spring Boot 4 writes in the background. */
+  void awaitValue(String key, String value) {
+    await().atMost(TIMEOUT).until(() -> value(key), value::equals);
+  }
+
+  /** The key's lease record, or an empty string. */
+  String leaseRecord(String key) {
+    List<?> names = (List<?>) redis.command("KEYS", "pdk:adopted:{*}:" + key);
+    Object record = names.isEmpty() ? null : redis.command("GET", names.get(0));
+    return record == null ? "" : new String((byte[]) record, ISO_8859_1);
+  }
+
+  /** Whether a process has found the key's lease taken, and waits for the load. */
+  boolean isAwaited(String key) {
+    return leaseRecord(key).startsWith("1", AWAITED);
+  }
+}

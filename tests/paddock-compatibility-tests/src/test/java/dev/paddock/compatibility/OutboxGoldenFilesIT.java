@@ -1,0 +1,84 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.compatibility;
+
+import static dev.paddock.compatibility.Application.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.paddock.Paddock;
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** This version's relay delivers the rows that a release left behind ({@link OutboxRecording}). */
+@ParameterizedClass
+@EnumSource(value = Release.class, from = "SECOND")
+final class OutboxGoldenFilesIT {
+  @AutoClose private final RedisServerProcess redis = RedisServerProcess.start();
+  private final Release release;
+
+  OutboxGoldenFilesIT(Release release) {
+    this.release = release;
+  }
+
+  private OutboxDatabase restore(String files) throws Exception {
+    release.snapshot(files + ".json").restore(redis.console());
+    return OutboxDatabase.restore(release.file(files + ".sql"));
+  }
+
+  @Test
+  void newAndClaimedRows_areDeliveredAndThoseOfAnotherServerRepeated() throws Exception {
+    Set<String> handled = ConcurrentHashMap.newKeySet();
+    try (OutboxDatabase database = restore("outbox");
+        Application application = new Application(redis.uri())) {
+      Set<String> invalidated = Set.of("key", "tagged", "delivered");
+      assertThat(invalidated).allMatch(key -> "old".equals(application.getIfPresent(key)));
+      assertThat(application.cleared.getIfPresent("key")).isEqualTo("old");
+
+      Paddock paddock = application.context.getBean(Paddock.class);
+      try (Outbox outbox =
+          Outbox.newBuilder("shop", database.dataSource, paddock)
+              .customHandler((cache, row) -> handled.add(cache + " " + new String(row, UTF_8)))
+              .build()) {
+        await()
+            .atMost(TIMEOUT)
+            .untilAsserted(
+                () -> {
+                  assertThat(invalidated).allMatch(key -> application.getIfPresent(key) == null);
+                  assertThat(application.cleared.getIfPresent("key")).isNull();
+                  assertThat(handled).containsExactlyInAnyOrder("texts new", "texts claimed");
+                  assertThat(database.isDelivered()).isTrue();
+                });
+        assertThat(outbox.state().failures()).isZero();
+        assertThat(application.getIfPresent("untouched")).isEqualTo("old");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void springRows_areDelivered(OutboxManager manager) throws Exception {
+    try (OutboxDatabase database = restore(manager.files());
+        AdoptedApplication application = manager.start(redis.uri(), database.dataSource)) {
+      await().atMost(TIMEOUT).until(database::isDelivered);
+
+      assertThat(application.get("blocking", "evicted", "new")).isEqualTo("new");
+      assertThat(application.get("blocking", "overwritten", "new")).isEqualTo("new");
+      assertThat(application.products.offer("cleared", "new")).isEqualTo("new");
+      assertThat(application.get("blocking", "untouched", "new")).isEqualTo("old");
+      // Only the row of an adopted cache names the value that was put, which then stays.
+      assertThat(application.get("blocking", "put", "new"))
+          .isEqualTo(manager == OutboxManager.PADDOCKS_OWN ? "new" : "put");
+    }
+  }
+}

@@ -1,0 +1,44 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.compatibility;
+
+import javax.sql.DataSource;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/** The kinds of Spring cache manager, each of which writes its own kinds of outbox row. */
+enum OutboxManager {
+  ADOPTED,
+  CUSTOM_WRITER,
+  PADDOCKS_OWN;
+
+  static class CustomWriterBeans {
+    @Bean
+    RedisCacheManager cacheManager(RedisConnectionFactory factory) {
+      return RedisCacheManager.builder(new TemplateCacheWriter(factory)).build();
+    }
+  }
+
+  /** The start of the names of this manager's golden files. */
+  String files() {
+    return switch (this) {
+      case ADOPTED -> "outbox-adopted";
+      case CUSTOM_WRITER -> "outbox-custom-writer";
+      case PADDOCKS_OWN -> "outbox-own-manager";
+    };
+  }
+
+  AdoptedApplication start(String redisUri, DataSource database) {
+    SpringApplicationBuilder builder =
+        switch (this) {
+          case ADOPTED -> AdoptedApplication.on(redisUri);
+          case CUSTOM_WRITER -> AdoptedApplication.on(redisUri).sources(CustomWriterBeans.class);
+          case PADDOCKS_OWN -> AdoptedApplication.withoutCacheType(redisUri);
+        };
+    return new AdoptedApplication(AdoptedApplication.withOutbox(builder, database));
+  }
+}

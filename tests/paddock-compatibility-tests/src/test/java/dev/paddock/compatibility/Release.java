@@ -1,0 +1,49 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A released commit, and the golden files that {@link Recorder} wrote with it. */
+enum Release {
+  FIRST("7cee91575ee6faa335f20e1bed28ae04537c9796"),
+
+  /** Added adopted caches, values stored by fields, marker versions, permits and the outbox. */
+  SECOND("1af52db5c5a24924f2fa7626143f3e9ef26ece48");
+
+  final String commit;
+
+  Release(String commit) {
+    this.commit = commit;
+  }
+
+  Path file(String name) {
+    return Path.of("src/test/resources/released", toString(), name);
+  }
+
+  RedisSnapshot snapshot(String name) {
+    return JsonMapper.shared().readValue(file(name), RedisSnapshot.class);
+  }
+
+  void assertNamesKept(String file, Set<String> current) throws IOException {
+    List<String> released = Files.readAllLines(file(file));
+    assertThat(released).isNotEmpty();
+    assertThat(released.stream().filter(name -> !current.contains(name)))
+        .as("names in %s that no longer exist", file(file))
+        .isEmpty();
+  }
+
+  @Override
+  public String toString() {
+    return commit.substring(0, 7);
+  }
+}
