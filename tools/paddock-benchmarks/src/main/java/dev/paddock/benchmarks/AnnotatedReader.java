@@ -9,7 +9,9 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import io.lettuce.core.RedisURI;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -23,6 +25,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 /** Calls a {@code @Cacheable} method on a RedisCacheManager, with or without Paddock. */
 final class AnnotatedReader implements StoringReader {
   private static final String CACHE = "annotated";
+  static final String KEY_PREFIX = CACHE + "::";
 
   private final AnnotationConfigApplicationContext context =
       new AnnotationConfigApplicationContext();
@@ -33,6 +36,15 @@ final class AnnotatedReader implements StoringReader {
     public byte[] find(String key, Source source) {
       return source.load();
     }
+
+    @Cacheable(cacheNames = CACHE, key = "#p0", unless = "#result == null")
+    public byte @Nullable [] findAbsent(String key, Source source) {
+      source.load();
+      return null;
+    }
+
+    @CacheEvict(cacheNames = CACHE, allEntries = true)
+    public void clear() {}
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -64,6 +76,15 @@ final class AnnotatedReader implements StoringReader {
   @Override
   public byte[] read(String key, Source source) {
     return service.find(key, source);
+  }
+
+  /** Runs the source, but returns null, which is not cached. */
+  byte @Nullable [] readAbsent(String key, Source source) {
+    return service.findAbsent(key, source);
+  }
+
+  void clear() {
+    service.clear();
   }
 
   @Override

@@ -79,7 +79,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
   @Option(
       names = "--publish",
       paramLabel = "FILE",
-      description = "update the tables and the chart in ./docs from the JSON of a complete run")
+      description = "update the tables and the chart in ./docs with the benchmarks in this JSON")
   private @Nullable Path publish;
 
   @Option(

@@ -89,6 +89,14 @@ enum Figure {
       return SpringAdoption.measure(bench);
     }
   },
+  SPRING_MISS(
+      "spring-miss",
+      "misses, absent rows and allEntries, adopted, against RedisCacheManager alone") {
+    @Override
+    List<Line> measure(Bench bench) throws IOException, InterruptedException {
+      return SpringMisses.measure(bench);
+    }
+  },
   OUTBOX("outbox", "a PostgreSQL write through the outbox, against one with a bare extra INSERT") {
     @Override
     List<Line> measure(Bench bench) throws IOException {

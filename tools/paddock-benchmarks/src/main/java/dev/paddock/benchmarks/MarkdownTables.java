@@ -21,12 +21,13 @@ import java.util.stream.Stream;
 final class MarkdownTables {
   private MarkdownTables() {}
 
-  static String performance(JsonReport run) {
+  static String performance(Results results) {
+    JsonReport run = results.run();
     List<Line> locks = select(run, Figure.LEASE, Figure.CONTENTION);
     List<Line> cache = new ArrayList<>(run.lines());
     cache.removeAll(locks);
     cache.removeAll(select(run, Figure.OUTAGE, Figure.LIBRARIES, Figure.BULK));
-    return summary(run)
+    return summary(results)
         + "\n![Ratios of Paddock to its baselines, with targets](../"
         + Publication.CHART
         + ")\n"
@@ -55,19 +56,42 @@ final class MarkdownTables {
     return table.toString();
   }
 
-  private static String summary(JsonReport run) {
-    return String.format(
+  private static String summary(Results results) {
+    List<Line> lines = results.run().lines();
+    StringBuilder text = new StringBuilder(origin(Results.Update.of(results.run(), List.of())));
+    text.append(". ");
+    for (Results.Update update : results.updates()) {
+      text.append("For ").append(names(update.figures())).append(", ");
+      text.append(origin(update)).append(". ");
+    }
+    text.append(
+        String.format(
             Locale.ROOT,
-            "`%s` ran at %s on %d cores (%s) with Java %s and Redis %s. It **missed %d of %d targets**.",
-            run.command(),
-            run.began(),
-            run.processors(),
-            run.machine(),
-            run.java(),
-            run.redis(),
-            run.lines().stream().filter(Line::missed).count(),
-            run.lines().stream().filter(line -> line.target() != null).count())
-        + "\n";
+            "Paddock **missed %d of %d targets**.",
+            lines.stream().filter(Line::missed).count(),
+            lines.stream().filter(line -> line.target() != null).count()));
+    List<String> unpublished = new ArrayList<>(Figure.titles());
+    unpublished.removeAll(results.figures());
+    if (!unpublished.isEmpty()) {
+      text.append(" No results are published for ").append(names(unpublished)).append('.');
+    }
+    return text + "\n";
+  }
+
+  private static String origin(Results.Update run) {
+    return String.format(
+        Locale.ROOT,
+        "`%s` ran at %s on %d cores (%s) with Java %s and Redis %s",
+        run.command(),
+        run.began(),
+        run.processors(),
+        run.machine(),
+        run.java(),
+        run.redis());
+  }
+
+  private static String names(List<String> figures) {
+    return figures.stream().collect(Collectors.joining("`, `", "`", "`"));
   }
 
   private static List<Line> select(JsonReport run, Figure... benchmarks) {

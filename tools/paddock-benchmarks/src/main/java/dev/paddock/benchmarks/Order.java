@@ -15,6 +15,8 @@ import java.util.List;
   @JsonSubTypes.Type(Order.Slice.class),
   @JsonSubTypes.Type(Order.Burst.class),
   @JsonSubTypes.Type(Order.Fills.class),
+  @JsonSubTypes.Type(Order.Absences.class),
+  @JsonSubTypes.Type(Order.Clear.class),
   @JsonSubTypes.Type(Order.Herd.class),
   @JsonSubTypes.Type(Order.Late.class),
   @JsonSubTypes.Type(Order.Rest.class),
@@ -52,6 +54,12 @@ sealed interface Order {
    * @param loadMicros how long a load takes
    */
   record Fills(Way way, String prefix, int count, int threads, long loadMicros) implements Order {}
+
+  /** The same reads, through an annotated method whose null results are not cached. */
+  record Absences(Fills reads) implements Order {}
+
+  /** Calls a method that evicts all entries of the annotated cache. */
+  record Clear(Way way) implements Order {}
 
   /**
    * Reads one key by many callers at the same moment.

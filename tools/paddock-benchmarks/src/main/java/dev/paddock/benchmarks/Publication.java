@@ -8,14 +8,12 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import tools.jackson.core.JacksonException;
 
-/** The documentation files that are generated from the JSON of one complete run. */
+/** The documentation files that are generated from the JSON of benchmark runs. */
 final class Publication {
   static final String JSON = "reference/benchmark.json";
   static final String CHART = "images/benchmark.svg";
@@ -43,51 +41,41 @@ final class Publication {
     return 1;
   }
 
-  /** Returns the content that each file should have. */
+  /** Returns the content that each file should have. Benchmarks that were not run are kept. */
   static Map<Path, String> render(Path json, Path docs) throws IOException {
     if (!Files.exists(docs.resolve(PERFORMANCE))) {
       throw new BenchmarkException("run this command in the root of the repository", null);
     }
-    JsonReport run = read(json);
-    requireComplete(run);
+    Path stored = docs.resolve(JSON);
+    Results results = Files.exists(stored) ? read(stored).with(read(json)) : read(json);
+    List<String> problems = results.problems();
+    if (!problems.isEmpty()) {
+      throw new BenchmarkException(
+          "the results are incomplete or outdated:\n  " + String.join("\n  ", problems), null);
+    }
+    JsonReport run = results.run();
     Map<Path, String> files = new LinkedHashMap<>();
-    files.put(docs.resolve(JSON), Json.writeIndented(run));
+    files.put(stored, Json.writeIndented(results));
     files.put(docs.resolve(CHART), Chart.draw(run.lines()));
-    fill(files, docs.resolve(PERFORMANCE), MarkdownTables.performance(run));
+    fill(files, docs.resolve(PERFORMANCE), MarkdownTables.performance(results));
     fill(files, docs.resolve(COMPARISON), MarkdownTables.comparison(run));
     fill(files, docs.resolve(BULK), MarkdownTables.bulk(run));
     return files;
   }
 
-  private static JsonReport read(Path json) throws IOException {
+  private static Results read(Path json) throws IOException {
     String problem = json + " is not the output of this version's benchmark --json";
     try {
-      JsonReport run = Json.read(Files.readString(json), JsonReport.class);
-      if (run == null) {
+      Results results = Results.parse(Files.readString(json));
+      if (results == null) {
         throw new BenchmarkException(problem, null);
       }
-      return run;
+      if (results.figures().isEmpty() && results.run().unmeasured().isEmpty()) {
+        throw new BenchmarkException(json + " has no results", null);
+      }
+      return results;
     } catch (JacksonException e) {
       throw new BenchmarkException(problem + ": " + e.getOriginalMessage(), e);
-    }
-  }
-
-  private static void requireComplete(JsonReport run) {
-    List<String> problems = new ArrayList<>();
-    run.unmeasured()
-        .forEach(failed -> problems.add(failed.figure() + " failed: " + failed.reason()));
-    for (Row row : Rows.all(run.quick() ? Scale.quickRun(1) : Scale.fullRun(1))) {
-      List<Line> found = run.lines().stream().filter(row::matches).toList();
-      String name = row.figure().title() + ": " + row.label();
-      if (found.size() != 1) {
-        problems.add(name + (found.isEmpty() ? " is missing" : " occurs more than once"));
-      } else if (!Objects.equals(found.get(0).target(), row.target())) {
-        problems.add(name + " has an outdated target");
-      }
-    }
-    if (!problems.isEmpty()) {
-      throw new BenchmarkException(
-          "not a complete, current run:\n  " + String.join("\n  ", problems), null);
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.List;
   @JsonSubTypes.Type(Report.Sliced.class),
   @JsonSubTypes.Type(Report.BurstRead.class),
   @JsonSubTypes.Type(Report.Filled.class),
+  @JsonSubTypes.Type(Report.Cleared.class),
   @JsonSubTypes.Type(Report.Herded.class),
   @JsonSubTypes.Type(Report.Outdated.class),
   @JsonSubTypes.Type(Report.Rested.class),
@@ -42,6 +43,9 @@ sealed interface Report {
    * @param medianNanos how long one took
    */
   record Filled(long nanos, double medianNanos) implements Report {}
+
+  /** How long {@link Order.Clear} blocked its caller. */
+  record Cleared(long nanos) implements Report {}
 
   /**
    * The end of {@link Order.Herd}.

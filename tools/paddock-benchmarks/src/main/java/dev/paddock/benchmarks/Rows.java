@@ -100,6 +100,11 @@ final class Rows {
   static final Row SPRING_16 = fixed(Figure.SPRING, "hit, 16 threads", "/s", ratioAtLeast(0.95));
   static final Row SPRING_COMMANDS = fixed(Figure.SPRING, "commands per hit", "", atMost(1));
 
+  static final Row SPRING_MISS =
+      fixed(Figure.SPRING_MISS, "miss, 16 threads", "/s", ratioAtLeast(0.8));
+  static final Row SPRING_ABSENT =
+      fixed(Figure.SPRING_MISS, "absent row, 16 threads", "/s", ratioAtLeast(0.7));
+
   static final Row OUTBOX = fixed(Figure.OUTBOX, "write", "us", ratioAtMost(1.2));
   static final Row OUTBOX_UNFLUSHED =
       fixed(Figure.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
@@ -191,6 +196,11 @@ final class Rows {
         atMost(1));
   }
 
+  static Row springClear(Scale scale) {
+    String label = "allEntries, " + Table.number(SpringMisses.clearedKeys(scale)) + " keys";
+    return new Row(Figure.SPRING_MISS, label, label, "ms", null);
+  }
+
   static Row heapGrowth(Scale scale) {
     String keys = Table.number(scale.restKeys()) + " keys";
     return new Row(
@@ -215,7 +225,8 @@ final class Rows {
     List<Row> all = new ArrayList<>(FIXED);
     all.addAll(List.of(burst(scale), firstFills(scale), herdCommands(scale), springLoads(scale)));
     all.addAll(List.of(firstLocks(scale), lockRate(scale), lockHandover(scale), lockWait(scale)));
-    all.addAll(List.of(lockCommands(scale), heapGrowth(scale), heapPerLoad(scale)));
+    all.addAll(
+        List.of(lockCommands(scale), heapGrowth(scale), heapPerLoad(scale), springClear(scale)));
     Herds.sizes(scale).forEach(size -> all.add(herdScale(size)));
     all.addAll(Outages.rows(scale));
     for (LibraryMetric metric : LibraryMetric.values()) {

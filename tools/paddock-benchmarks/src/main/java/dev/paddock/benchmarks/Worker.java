@@ -122,7 +122,12 @@ final class Worker implements AutoCloseable {
       } else if (order instanceof Order.Burst burst) {
         return Bursts.run((AsyncReader) reader(burst.way()), burst);
       } else if (order instanceof Order.Fills fills) {
-        return fills(fills);
+        return fills(fills, reader(fills.way())::read);
+      } else if (order instanceof Order.Absences absences) {
+        Order.Fills reads = absences.reads();
+        return fills(reads, ((AnnotatedReader) reader(reads.way()))::readAbsent);
+      } else if (order instanceof Order.Clear clear) {
+        return clear((AnnotatedReader) reader(clear.way()));
       } else if (order instanceof Order.Herd herd) {
         return herd(herd);
       } else if (order instanceof Order.Late late) {
@@ -214,8 +219,11 @@ final class Worker implements AutoCloseable {
 
   // ---------------------------------------------------------------- fills
 
-  private Report fills(Order.Fills order) throws Exception {
-    Reader reader = reader(order.way());
+  private interface ColdRead {
+    void read(String key, Reader.Source source) throws Exception;
+  }
+
+  private Report fills(Order.Fills order, ColdRead reader) throws Exception {
     AtomicInteger loads = new AtomicInteger();
     Reader.Source source =
         () -> {
@@ -244,6 +252,12 @@ final class Worker implements AutoCloseable {
       throw new IllegalStateException(loads.get() + " loads of " + order.count() + " cold keys");
     }
     return new Report.Filled(all, Pairs.median(nanos));
+  }
+
+  private static Report clear(AnnotatedReader reader) {
+    long start = System.nanoTime();
+    reader.clear();
+    return new Report.Cleared(System.nanoTime() - start);
   }
 
   private static void park(long micros) {

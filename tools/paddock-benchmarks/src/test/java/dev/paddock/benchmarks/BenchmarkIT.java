@@ -158,6 +158,20 @@ final class BenchmarkIT {
   }
 
   @Test
+  void springMiss_measuresMissesAbsencesAndClearsOfBothSides() {
+    JsonNode report = measure(EnumSet.of(Figure.SPRING_MISS));
+
+    for (String what : List.of("miss", "absent row")) {
+      // Sixteen threads can't run a 1 ms method more often than this.
+      assertThat(paddock(report, "spring-miss", what)).as(what).isStrictlyBetween(0.0, 16_000.0);
+      assertThat(baseline(report, "spring-miss", what)).as(what).isStrictlyBetween(0.0, 16_000.0);
+    }
+    assertThat(line(report, "spring-miss", "allEntries, 1,000 keys").get("ratio").asDouble())
+        .isPositive()
+        .isFinite();
+  }
+
+  @Test
   void outbox_isComparedWithEachBaseline() {
     JsonNode report = measure(EnumSet.of(Figure.OUTBOX));
 

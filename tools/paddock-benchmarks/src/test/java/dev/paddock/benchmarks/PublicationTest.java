@@ -86,6 +86,60 @@ final class PublicationTest {
   }
 
   @Test
+  void benchmarkWithoutResults_isNamedAndCanBeAddedLater() throws IOException {
+    List<Line> complete = List.copyOf(lines);
+    lines.removeIf(line -> line.figure().equals("spring-miss"));
+    assertThat(publish()).as("%s", messages).isZero();
+    assertThat(read(Publication.PERFORMANCE))
+        .contains("No results are published for `spring-miss`.");
+
+    assertThat(publishOnly("second", true, Figure.SPRING_MISS)).as("%s", messages).isZero();
+
+    assertThat(read(Publication.PERFORMANCE))
+        .doesNotContain("No results")
+        .contains(
+            "`the command` ran at noon on 2 cores (the machine)",
+            "For `spring-miss`, `second` ran at dusk on 8 cores (another machine)",
+            "| spring-miss: miss, 16 threads | 7/s | 14/s | 0.50× | ≥0.8× **missed** |",
+            "| hit: 1 thread | 0.98/s | 1/s | 0.98× | ≥0.98× |");
+    assertThat(Json.read(read(Publication.JSON), JsonReport.class).lines()).hasSameSizeAs(complete);
+  }
+
+  @Test
+  void laterRuns_replaceTheirBenchmarksAndAreNamedWhileTheyHaveResults() throws IOException {
+    assertThat(publish()).isZero();
+    assertThat(publishOnly("second", true, Figure.HIT)).isZero();
+    // The rows of the memory benchmark are named after the size of the run.
+    assertThat(publishOnly("third", false, Figure.MEMORY, Figure.SPRING)).isZero();
+    assertThat(publishOnly("fourth", true, Figure.HIT, Figure.SPRING)).isZero();
+
+    assertThat(read(Publication.PERFORMANCE))
+        .contains("For `memory`, `third` ran", "For `hit`, `spring`, `fourth` ran")
+        .contains("| hit: 1 thread | 7/s", "heap retained after 1,000,000 keys")
+        .containsOnlyOnce("| hit: 1 thread |")
+        .containsSubsequence("| hit: 1 thread", "| hot-key:", "| spring:", "| memory:", "| join:")
+        .doesNotContain("`second`", "30,000 keys");
+    assertThat(Publication.render(docs.resolve(Publication.JSON), docs))
+        .allSatisfy((file, text) -> assertThat(file).content(UTF_8).isEqualTo(text));
+
+    assertThat(publish()).isZero();
+    assertThat(read(Publication.PERFORMANCE)).doesNotContain("another machine");
+  }
+
+  @Test
+  void laterRun_thatFailedOrIsEmpty_changesNothing() throws IOException {
+    assertThat(publish()).isZero();
+    String stored = read(Publication.JSON);
+
+    assertThat(publishOnly("empty", true)).isEqualTo(1);
+    failed.add(new Unmeasured("join", "no JVM"));
+    assertThat(publishOnly("failed", true, Figure.HIT)).isEqualTo(1);
+
+    assertThat(messages.toString(UTF_8)).contains("has no results", "join failed: no JVM");
+    assertThat(read(Publication.JSON)).isEqualTo(stored);
+  }
+
+  @Test
   void committedPages_matchTheCommittedRun() throws IOException {
     Path committed = Path.of("../../docs");
 
@@ -144,6 +198,18 @@ final class PublicationTest {
         Json.write(
             new JsonReport(
                 "the command", "noon", 2, "the machine", "17", "7", true, lines, failed)));
+  }
+
+  private int publishOnly(String command, boolean quick, Figure... figures) throws IOException {
+    List<Line> measured =
+        Rows.all(quick ? Scale.quickRun(1) : Scale.fullRun(1)).stream()
+            .filter(row -> List.of(figures).contains(row.figure()))
+            .map(row -> row.of(pairs(14, 7)))
+            .toList();
+    return publish(
+        Json.write(
+            new JsonReport(
+                command, "dusk", 8, "another machine", "25", "8", quick, measured, failed)));
   }
 
   private int publish(String json) throws IOException {
