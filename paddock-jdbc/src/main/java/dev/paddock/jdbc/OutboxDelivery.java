@@ -7,7 +7,6 @@ package dev.paddock.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.spi.Environment;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
@@ -20,8 +19,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 final class OutboxDelivery {
   /** A row whose receipt does not fit stays in the backlog and is delivered again. */
   private static final int MAX_RECEIPTS = 100_000;
-
-  private static final long HANDLER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The state that a delivered row is to get. */
   @SuppressWarnings("ArrayRecordComponent") // Receipts are never compared.
@@ -42,12 +37,12 @@ final class OutboxDelivery {
 
   private final BlockingQueue<Receipt> receipts = new LinkedBlockingQueue<>(MAX_RECEIPTS);
   private final Invalidator invalidator;
-  private final Outbox.@Nullable CustomHandler handler;
+  private final @Nullable HandlerCalls handler;
   private final OutboxLog log;
 
   OutboxDelivery(Invalidator invalidator, Outbox.@Nullable CustomHandler handler, OutboxLog log) {
     this.invalidator = invalidator;
-    this.handler = handler;
+    this.handler = handler == null ? null : new HandlerCalls(handler, invalidator.environment());
     this.log = log;
   }
 
@@ -124,25 +119,10 @@ final class OutboxDelivery {
   }
 
   private CompletableFuture<Boolean> handle(String cache, byte[] payload) {
-    Outbox.CustomHandler custom = handler;
-    if (custom == null) {
+    if (handler == null) {
       throw new IllegalStateException("this process has no customHandler");
     }
-    Environment env = invalidator.environment();
-    CompletableFuture<Boolean> done =
-        CompletableFuture.supplyAsync(
-            () -> {
-              custom.deliver(cache, payload);
-              return true;
-            },
-            env.executor());
-    Environment.Timer limit =
-        env.schedule(
-            () ->
-                done.completeExceptionally(
-                    new TimeoutException("the customHandler did not return")),
-            HANDLER_TIMEOUT_NANOS);
-    return done.whenComplete((result, error) -> limit.cancel());
+    return handler.submit(cache, payload);
   }
 
   private long nextState(OutboxRow row, Generation generation) {

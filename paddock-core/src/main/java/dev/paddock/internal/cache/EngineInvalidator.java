@@ -119,7 +119,7 @@ final class EngineInvalidator implements Invalidator {
     StoreKey key = writtenKey(invalidation);
     Supplier<CompletableFuture<Generation>> read =
         () -> call(key, () -> store.generation(key, allShards));
-    return allShards ? read.get() : recent.refresh(store.shardOf(key), read);
+    return allShards ? recent.ofAllShards(read) : recent.refresh(store.shardOf(key), read);
   }
 
   @Override

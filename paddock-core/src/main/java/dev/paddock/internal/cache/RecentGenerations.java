@@ -21,6 +21,8 @@ final class RecentGenerations {
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_SHARDS = 1024;
 
+  private static final Object ALL_SHARDS = new Object();
+
   private final Environment env;
   private final Map<Object, Shard> shards = new ConcurrentHashMap<>();
 
@@ -65,6 +67,20 @@ final class RecentGenerations {
         || env.nanoTime() - latest.sentNanos > MAX_AGE_NANOS) {
       return refresh(id, read);
     }
+    return share(shard, latest, read);
+  }
+
+  /** Shares only a read in progress, because the caller needs the present generation. */
+  CompletableFuture<Generation> ofAllShards(Supplier<CompletableFuture<Generation>> read) {
+    Shard all = shard(ALL_SHARDS);
+    Reading latest = all.latest;
+    return latest == null || all.perKey || latest.reply.isDone()
+        ? refresh(ALL_SHARDS, read)
+        : share(all, latest, read);
+  }
+
+  private static CompletableFuture<Generation> share(
+      Shard shard, Reading latest, Supplier<CompletableFuture<Generation>> read) {
     // The shared read may fail because of its own key, for example one that the ACL denies.
     return latest
         .reply

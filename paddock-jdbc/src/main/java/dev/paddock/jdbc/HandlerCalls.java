@@ -1,0 +1,150 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the custom handler, which blocks, on a few threads. Equal calls that have not started share
+ * one run. A run that has started is never shared, because it may predate the caller's commit.
+ */
+final class HandlerCalls {
+  static final int MAX_RUNNING = 8;
+
+  private static final int MAX_WAITING = 10_000;
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private record Arguments(String cache, ByteBuffer payload) {}
+
+  private record Call(Arguments arguments, CompletableFuture<Boolean> done) {}
+
+  private final Outbox.CustomHandler handler;
+  private final Environment env;
+  private final ShortLock lock = new ShortLock();
+  private final Map<Arguments, Call> waiting = new LinkedHashMap<>();
+  private final Set<Arguments> running = new HashSet<>();
+
+  HandlerCalls(Outbox.CustomHandler handler, Environment env) {
+    this.handler = handler;
+    this.env = env;
+  }
+
+  /** The future fails if the handler throws, or has not returned a minute from now. */
+  CompletableFuture<Boolean> submit(String cache, byte[] payload) {
+    Call call = new Call(new Arguments(cache, ByteBuffer.wrap(payload)), new CompletableFuture<>());
+    Environment.Timer limit =
+        env.schedule(
+            () ->
+                call.done.completeExceptionally(
+                    new TimeoutException("the customHandler did not return")),
+            TIMEOUT_NANOS);
+    Call queued = enqueue(call);
+    if (!call.equals(queued)) {
+      limit.cancel();
+      return queued != null
+          ? queued.done
+          : CompletableFuture.failedFuture(
+              new RejectedExecutionException("too many calls wait for the customHandler"));
+    }
+    var unused =
+        call.done.whenComplete(
+            (result, error) -> {
+              limit.cancel();
+              forget(call);
+            });
+    startNext();
+    return call.done;
+  }
+
+  /** Returns this call, an equal one that waits, or null if the queue is full. */
+  private @Nullable Call enqueue(Call call) {
+    lock.lock();
+    try {
+      return waiting.size() < MAX_WAITING
+          ? waiting.computeIfAbsent(call.arguments, arguments -> call)
+          : waiting.get(call.arguments);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void forget(Call call) {
+    lock.lock();
+    try {
+      waiting.remove(call.arguments, call);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void startNext() {
+    for (Call next = take(); next != null; next = take()) {
+      Call call = next;
+      try {
+        env.executor().execute(() -> run(call));
+      } catch (RejectedExecutionException paddockClosed) {
+        release(call);
+        call.done.completeExceptionally(paddockClosed);
+      }
+    }
+  }
+
+  private @Nullable Call take() {
+    lock.lock();
+    try {
+      if (running.size() < MAX_RUNNING) {
+        for (Call call : waiting.values()) {
+          if (running.add(call.arguments)) {
+            return waiting.remove(call.arguments);
+          }
+        }
+      }
+      return null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void release(Call call) {
+    lock.lock();
+    try {
+      running.remove(call.arguments);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void run(Call call) {
+    // A handler that hangs gives up its place when its call times out.
+    var unused =
+        call.done.whenComplete(
+            (result, error) -> {
+              release(call);
+              startNext();
+            });
+    try {
+      if (!call.done.isDone()) {
+        // The handler gets a copy, because the payload is part of a map key.
+        byte[] payload = new byte[call.arguments.payload.remaining()];
+        call.arguments.payload.get(0, payload);
+        handler.deliver(call.arguments.cache, payload);
+        call.done.complete(true);
+      }
+    } catch (Throwable e) {
+      call.done.completeExceptionally(e);
+    }
+  }
+}
