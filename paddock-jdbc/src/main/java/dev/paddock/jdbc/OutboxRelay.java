@@ -83,12 +83,20 @@ final class OutboxRelay {
     return TimeUnit.NANOSECONDS.toMillis(env.nanoTime()) + clockOffsetMillis;
   }
 
-  /** Creates a row to insert. Its id starts with the time only to keep the index compact. */
   OutboxRow newRow(OutboxMessage message) {
+    return newRow(message.invalidation().cache(), message.encode());
+  }
+
+  /** The id starts with the time only to keep the index compact. */
+  private OutboxRow newRow(String cache, byte[] payload) {
     long now = nowMillis();
     byte[] id = ByteBuffer.allocate(16).putLong(now).putLong(env.randomLong()).array();
-    return new OutboxRow(
-        id, message.invalidation().cache(), message.encode(), OutboxRow.NEW, now + writerMillis);
+    return new OutboxRow(id, cache, payload, OutboxRow.NEW, now + writerMillis);
+  }
+
+  /** Returns a row that is not yet inserted, as if it were created now. */
+  OutboxRow renewed(OutboxRow row) {
+    return newRow(row.cache(), row.payload());
   }
 
   OutboxState state() {

@@ -38,6 +38,8 @@ public final class OutboxTransaction {
   private final OutboxRelay relay;
   private final Invalidator invalidator;
   private final List<OutboxRow> rows = new ArrayList<>(1);
+  private final List<OutboxRow> unwritten = new ArrayList<>();
+  private boolean deferring;
   private boolean overflowed;
 
   OutboxTransaction(
@@ -46,6 +48,35 @@ public final class OutboxTransaction {
     this.table = table;
     this.relay = relay;
     this.invalidator = invalidator;
+  }
+
+  /**
+   * Keeps further rows in memory until {@link #commit} or {@link #flush}, which insert them as one
+   * batch.
+   *
+   * <p>Use this on MySQL and MariaDB if the transaction may roll back to a savepoint. Undoing an
+   * insert there leaves a gap lock, which blocks all other writers of the outbox table until the
+   * transaction ends.
+   *
+   * @return this transaction
+   */
+  public OutboxTransaction deferInserts() {
+    deferring = true;
+    return this;
+  }
+
+  /**
+   * Inserts the rows that {@link #deferInserts} has kept in memory. If a framework commits for you,
+   * call this just before the commit.
+   *
+   * @throws SQLException if the insert fails; roll the transaction back
+   */
+  public void flush() throws SQLException {
+    if (!unwritten.isEmpty()) {
+      // The time that the relay leaves to the writer starts now.
+      write(unwritten.stream().map(relay::renewed).toList());
+      unwritten.clear();
+    }
   }
 
   /** Records {@link Cache#invalidate}. */
@@ -89,6 +120,7 @@ public final class OutboxTransaction {
    * @throws SQLException if the commit fails; if it took effect anyway, a relay delivers the rows
    */
   public boolean commit() throws SQLException {
+    flush();
     try {
       connection.commit();
     } catch (SQLException | RuntimeException e) {
@@ -133,7 +165,9 @@ public final class OutboxTransaction {
 
   /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
   private CompletableFuture<Boolean> deliver() {
-    List<OutboxRow> committed = List.copyOf(rows);
+    List<OutboxRow> committed = new ArrayList<>(rows);
+    // A caller that forgot to flush loses only the protection against crashes.
+    committed.addAll(unwritten);
     boolean complete = !overflowed;
     reset();
     return deliver(committed).thenApply(confirmed -> complete && confirmed == committed.size());
@@ -157,6 +191,7 @@ public final class OutboxTransaction {
 
   private void reset() {
     rows.clear();
+    unwritten.clear();
     overflowed = false;
   }
 
@@ -169,6 +204,17 @@ public final class OutboxTransaction {
       throw new IllegalStateException(
           "The outbox needs a transaction: call connection.setAutoCommit(false) before changing the data");
     }
+    if (!deferring) {
+      write(added);
+      return;
+    }
+    unwritten.addAll(added);
+    if (unwritten.size() >= MAX_REMEMBERED) {
+      flush();
+    }
+  }
+
+  private void write(List<OutboxRow> added) throws SQLException {
     table.insert(connection, added, relay.nowMillis());
     int room = MAX_REMEMBERED - rows.size();
     overflowed |= added.size() > room;

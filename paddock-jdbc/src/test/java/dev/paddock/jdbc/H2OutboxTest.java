@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
@@ -176,6 +177,35 @@ final class H2OutboxTest extends OutboxContract {
       pass(2);
     }
     assertThat(stamps).containsExactly(1L, 2L, 3L);
+  }
+
+  @Test
+  void manyCustomRows_shareOneGenerationReadPerBatch() throws SQLException {
+    outbox.close();
+    AtomicInteger handled = new AtomicInteger();
+    tx =
+        start("shop", fleet.paddock().invalidator(), (name, bytes) -> handled.incrementAndGet())
+            .on(connection);
+    for (int i = 0; i < 2 * OutboxStore.BATCH; i++) {
+      tx.custom(cache, "sample", Integer.toString(i).getBytes(UTF_8));
+    }
+    AtomicInteger commands = new AtomicInteger();
+    redis.setInterceptor(
+        request -> {
+          commands.incrementAndGet();
+          return RequestFate.DELIVERED;
+        });
+    assertThat(commit()).isTrue();
+    assertThat(handled).hasValue(2 * OutboxStore.BATCH);
+    assertThat(commands).hasValueBetween(2, 6);
+  }
+
+  @Test
+  void deferredInsertsThatAreNeverFlushed_areStillDelivered() throws SQLException {
+    put("a");
+    tx.deferInserts().invalidate(cache, "a");
+    assertThat(commit()).isTrue();
+    assertThat(read("a")).isNull();
   }
 
   @Test

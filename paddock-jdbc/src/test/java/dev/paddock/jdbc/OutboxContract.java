@@ -182,6 +182,31 @@ abstract class OutboxContract {
   }
 
   @Test
+  void deferredInserts_surviveASavepointAndBlockNoOtherWriter() throws SQLException {
+    put("before", "undone", "rolled back");
+    survivor();
+    tx.deferInserts().invalidate(cache, "rolled back");
+    tx.rollback();
+    tx.invalidate(cache, "before");
+    Savepoint savepoint = connection.setSavepoint();
+    tx.invalidate(cache, "undone");
+    connection.rollback(savepoint);
+    try (Connection other = connect()) {
+      other.setAutoCommit(false);
+      outbox.on(other).invalidate(cache, "other");
+      other.commit();
+    }
+    tx.flush();
+    connection.commit();
+    pass(2);
+
+    assertThat(rows()).isEqualTo(3);
+    assertThat(read("before")).isNull();
+    assertThat(read("undone")).isNull();
+    assertThat(read("rolled back")).isEqualTo("old");
+  }
+
+  @Test
   void crashedWriter_aProcessWithoutTheCacheDeliversKeysTagsAndClears() throws SQLException {
     List<String> keys = List.of("nul\0key", "日本語😀", "'; --", "A ", "x".repeat(1_000));
     keys.forEach(this::put);
