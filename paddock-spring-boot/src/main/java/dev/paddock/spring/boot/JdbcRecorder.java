@@ -12,7 +12,6 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
@@ -33,6 +32,9 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public void record(Row row) {
+    if (WriteIntent.current() == WriteIntent.UPDATE) {
+      OutboxDeliveries.await();
+    }
     DataSource source = bound(dataSource);
     OutboxRows rows =
         OutboxRows.owning(
@@ -52,8 +54,7 @@ final class JdbcRecorder implements OutboxRecorder {
                 + ", which does not use its DataSource. See paddock.outbox.data-source.");
       }
     } catch (SQLException e) {
-      throw rows.fail(
-          new UncategorizedSQLException("Recording a cache eviction in the outbox", null, e));
+      throw rows.fail(e);
     }
   }
 

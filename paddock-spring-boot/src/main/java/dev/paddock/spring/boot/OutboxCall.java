@@ -4,11 +4,15 @@
  */
 package dev.paddock.spring.boot;
 
+import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.spring.boot.ProtectingCacheInterceptor.Operation;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -16,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheEvictOperation;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.cache.interceptor.CachePutOperation;
+import org.springframework.dao.DataAccessException;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
@@ -27,10 +33,17 @@ final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
   private static final Set<Method> WARNED =
       Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
+  private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
+  private static final int MAX_POSTPONED = 1_000;
   private static final Log log = LogFactory.getLog(OutboxCall.class);
 
   private final CachedCall call;
   private final @Nullable OutboxCall outer = CURRENT.get();
+
+  /** Committed clears that are delivered together when the call ends. */
+  private final List<OutboxTransaction> postponed = new ArrayList<>();
+
+  private boolean sawCommit;
   private boolean entered;
   private boolean hasResult;
   private @Nullable Object result;
@@ -41,6 +54,7 @@ final class OutboxCall {
   }
 
   static @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+    OutboxDeliveries.awaitIfReleased();
     OutboxCall frame = new OutboxCall(call);
     CURRENT.set(frame);
     try {
@@ -49,13 +63,16 @@ final class OutboxCall {
       return returned;
     } finally {
       CURRENT.set(frame.outer);
+      OutboxDeliveries.start(frame.postponed);
+      OutboxDeliveries.awaitIfReleased();
     }
   }
 
   private void finish() {
-    if (!isBlocking() && OutboxRows.current() != null) {
+    OutboxRows rows = isBlocking() ? null : OutboxRows.current();
+    if (rows != null) {
       // Spring evicts when the result completes, which may be on another thread.
-      recordOperations();
+      recordOperations(rows, false);
     }
     if (lackedKey && WARNED.add(call.method())) {
       log.warn(
@@ -86,18 +103,37 @@ final class OutboxCall {
   }
 
   /** Records the changes of all annotated methods that this thread is running. */
-  static void recordAll() {
+  static void recordAll(OutboxRows rows) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
-      frame.recordOperations();
+      // A method that commits in a loop must not scan the keyspace after each commit.
+      frame.recordOperations(rows, frame.sawCommit && !frame.puts());
+      frame.sawCommit = true;
     }
   }
 
-  private void recordOperations() {
+  private boolean puts() {
+    return call.operations().stream()
+        .anyMatch(operation -> operation.getOperation() instanceof CachePutOperation);
+  }
+
+  private void postpone(OutboxTransaction committed) {
+    postponed.add(committed);
+    if (postponed.size() >= MAX_POSTPONED) {
+      OutboxDeliveries.start(postponed);
+      postponed.clear();
+    }
+  }
+
+  private void recordOperations(OutboxRows rows, boolean postponeClears) {
     lackedKey = false;
     for (Operation operation : call.operations()) {
       if (operation.getOperation() instanceof CacheEvictOperation evict) {
-        recordOperation(
-            evict.isBeforeInvocation() ? operation : operation.copy(), result, evict.isCacheWide());
+        Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
+        if (postponeClears && evict.isCacheWide()) {
+          rows.postpone(() -> recordOperation(eviction, result, true), this::postpone);
+        } else {
+          recordOperation(eviction, result, evict.isCacheWide());
+        }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);
       }
@@ -150,7 +186,19 @@ final class OutboxCall {
         || new CacheGraph(cache)
             .all(Object.class)
             .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isProxy(node))) {
-      WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
+      try {
+        WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
+      } catch (RuntimeException e) {
+        // Spring's own eviction reports a bad key to the error handler. A failed insert prevents
+        // the commit by itself.
+        if (!(e instanceof DataAccessException) && !WARNED_OF_FAILURE.getAndSet(true)) {
+          log.warn(
+              "The outbox does not cover a write to cache "
+                  + cache.getName()
+                  + ", which rejected the eviction or its key with "
+                  + e.getClass().getName());
+        }
+      }
     }
   }
 }

@@ -8,11 +8,14 @@ import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
+import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -22,14 +25,24 @@ final class OutboxRows implements TransactionSynchronization {
   private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
 
   private final Map<Outbox, OutboxTransaction> transactions = new LinkedHashMap<>();
+  private final List<Postponed> postponed = new ArrayList<>();
+  private Map<Outbox, OutboxTransaction> target = transactions;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   private @Nullable OutboxRows outer;
   private List<Object> resourcesAtSuspension = List.of();
   private @Nullable RuntimeException failure;
   private int count;
 
+  /** Whether inserts may wait for {@link #insertDeferred}. */
+  private boolean deferring;
+
+  private boolean putFollowsCommit;
+
   /** Spring still reports an active transaction while it runs the after-commit callbacks. */
   private boolean committed;
+
+  private record Postponed(
+      Map<Outbox, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
 
   private OutboxRows() {}
 
@@ -68,13 +81,62 @@ final class OutboxRows implements TransactionSynchronization {
   }
 
   void insert(Outbox outbox, Connection connection, OutboxRecorder.Row row) throws SQLException {
-    OutboxTransaction transaction = transactions.get(outbox);
-    if (transaction == null) {
-      transaction = outbox.on(connection);
-      transactions.put(outbox, transaction);
-    }
+    OutboxTransaction transaction =
+        target.computeIfAbsent(outbox, unused -> outbox.on(connection).deferInserts());
     row.insert(transaction);
+    if (!deferring || !locksGaps(connection)) {
+      transaction.flush();
+    }
     count++;
+  }
+
+  /** There, an insert that is rolled back to a savepoint blocks every other writer. */
+  private static boolean locksGaps(Connection connection) throws SQLException {
+    String product = connection.getMetaData().getDatabaseProductName();
+    return "MySQL".equalsIgnoreCase(product) || "MariaDB".equalsIgnoreCase(product);
+  }
+
+  /** Promises a call of {@link #insertDeferred} after the last savepoint. */
+  void deferInserts() {
+    deferring = true;
+  }
+
+  /** Inserts the rows, or throws to prevent the commit. Later rows are inserted immediately. */
+  void insertDeferred() {
+    beforeCommit(false);
+    deferring = false;
+    try {
+      for (OutboxTransaction transaction : transactions.values()) {
+        transaction.flush();
+      }
+      for (Postponed each : postponed) {
+        for (OutboxTransaction transaction : each.rows.values()) {
+          transaction.flush();
+        }
+      }
+    } catch (SQLException e) {
+      throw fail(e);
+    }
+  }
+
+  /** Records rows that are handed to a receiver after the commit, instead of being delivered. */
+  void postpone(Runnable recording, Consumer<OutboxTransaction> receiver) {
+    target = new LinkedHashMap<>();
+    postponed.add(new Postponed(target, receiver));
+    try {
+      recording.run();
+    } finally {
+      target = transactions;
+    }
+  }
+
+  /** Notes that a transaction-aware cache may put a value in an after-commit callback. */
+  void expectPut() {
+    putFollowsCommit = true;
+  }
+
+  static boolean anySuspended() {
+    return SUSPENDED.get() != null;
   }
 
   int count() {
@@ -82,11 +144,13 @@ final class OutboxRows implements TransactionSynchronization {
   }
 
   /** Prevents the commit, even if a cache error handler swallows the returned exception. */
-  RuntimeException fail(RuntimeException cause) {
+  RuntimeException fail(SQLException cause) {
+    RuntimeException error =
+        new UncategorizedSQLException("Recording a cache eviction in the outbox", null, cause);
     if (failure == null) {
-      failure = cause;
+      failure = error;
     }
-    return cause;
+    return error;
   }
 
   @Override
@@ -112,7 +176,13 @@ final class OutboxRows implements TransactionSynchronization {
   @Override
   public void afterCommit() {
     committed = true;
-    transactions.values().forEach(OutboxTransaction::afterCommit);
+    postponed.forEach(each -> each.rows.values().forEach(each.receiver));
+    OutboxDeliveries.start(transactions.values());
+    CacheTransaction changes = CacheTransaction.current();
+    if (putFollowsCommit || (changes != null && changes.hasTouchedAnything())) {
+      // The cache is about to write while it holds the connection, and its put must come last.
+      OutboxDeliveries.await();
+    }
   }
 
   /** First, so that deferred puts keep their values and other callbacks read no old ones. */

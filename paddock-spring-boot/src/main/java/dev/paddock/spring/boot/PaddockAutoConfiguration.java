@@ -34,6 +34,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
@@ -263,9 +264,19 @@ public final class PaddockAutoConfiguration {
 
   /** The transactional outbox. */
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnProperty(prefix = "paddock.outbox", name = "enabled")
+  @Conditional(OutboxConfiguration.Enabled.class)
   static final class OutboxConfiguration {
     OutboxConfiguration() {}
+
+    /** Reads the property as a boolean: a property condition would take "off" for true. */
+    static final class Enabled implements Condition {
+      @Override
+      public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+        return Binder.get(context.getEnvironment())
+            .bind("paddock.outbox.enabled", Boolean.class)
+            .orElseGet(() -> false);
+      }
+    }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)

@@ -12,8 +12,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.HotKeys;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.micrometer.PaddockMetrics;
+import dev.paddock.testkit.CommandCounter;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +24,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,12 +37,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.data.redis.cache.RedisCacheManager;
@@ -46,6 +57,7 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -58,12 +70,25 @@ final class OutboxIT {
 
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final DataSource database =
-      new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+      new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1") {
+        @Override
+        public Connection getConnection() throws SQLException {
+          Connection connection = super.getConnection();
+          if (!posingAsMySql) {
+            return connection;
+          }
+          DatabaseMetaData metaData =
+              answering(connection.getMetaData(), "getDatabaseProductName", "MySQL");
+          return answering(connection, "getMetaData", metaData);
+        }
+      };
   private final JdbcTemplate jdbc = new JdbcTemplate(database);
   private final List<Instance> started = new ArrayList<>();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private Runnable beforeCommit = () -> {};
+  private Runnable afterRelease = () -> {};
   private boolean crashing;
+  private boolean posingAsMySql;
 
   /** A crash ends the call between the database's commit and all callbacks. */
   private final DataSourceTransactionManager manager =
@@ -76,6 +101,12 @@ final class OutboxIT {
             throw new TransactionSystemException("crash");
           }
         }
+
+        @Override
+        protected void doCleanupAfterCompletion(Object transaction) {
+          super.doCleanupAfterCompletion(transaction);
+          afterRelease.run();
+        }
       };
 
   private final DataSourceTransactionManager otherManager =
@@ -86,6 +117,33 @@ final class OutboxIT {
 
   @EnableTransactionManagement
   static class CacheOutside {}
+
+  /** Has no {@code toString}, so Redis caches reject it as a key. */
+  static class Form {}
+
+  static class Editor {
+    @Transactional
+    @CacheEvict(cacheNames = "forms", key = "#p0")
+    public void save(Object form, Runnable body) {
+      body.run();
+    }
+
+    @CacheEvict(cacheNames = "forms", allEntries = true)
+    public void importAll(Runnable body) {
+      body.run();
+    }
+
+    @CachePut(cacheNames = "forms", key = "#p0")
+    public String put(String id, Runnable body) {
+      body.run();
+      return "new";
+    }
+
+    @Transactional
+    public void uncached(Runnable body) {
+      body.run();
+    }
+  }
 
   @AfterEach
   void stop() {
@@ -103,6 +161,7 @@ final class OutboxIT {
               TestPropertyValues.of(ENABLED).applyTo(context);
               context.register(
                   Ledger.class,
+                  Editor.class,
                   cacheOutside ? CacheOutside.class : TransactionOutside.class,
                   LenientErrors.class);
               context.registerBean(DataSource.class, () -> database);
@@ -141,6 +200,15 @@ final class OutboxIT {
     assertThat(proxy.getAdvisors()[0].getAdvice() instanceof CacheInterceptor)
         .isEqualTo(cacheOutside);
     return instance;
+  }
+
+  @SuppressWarnings("unchecked") // The proxy has all interfaces of its target.
+  private static <T> T answering(T target, String method, Object answer) {
+    ProxyFactory proxy = new ProxyFactory(target);
+    proxy.addAdvice(
+        (MethodInterceptor)
+            call -> call.getMethod().getName().equals(method) ? answer : call.proceed());
+    return (T) proxy.getProxy();
   }
 
   private void inTransaction(Runnable body) {
@@ -240,7 +308,8 @@ final class OutboxIT {
               // An eviction deferred by the inner transaction runs inside the outer one.
               int rows = mode.equals("aware") && id.equals("twoDatabases") ? 2 : 1;
               assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(rows);
-              assertThat(value(app, id)).as(id).isNotEqualTo("old");
+              beforeCommit = () -> {};
+              assertThat(ledger.find(id)).as(id).isNotEqualTo("old");
               assertThat(rowsOf(() -> rolledBack(() -> write.accept(id))))
                   .as(id + " rolled back")
                   .isEqualTo(id.equals("requiresNew") ? 1 : 0);
@@ -276,6 +345,113 @@ final class OutboxIT {
         .as("despite a lenient error handler")
         .hasMessageContaining("outbox");
     assertThat(jdbc.queryForList("SELECT * FROM entry")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"native,true", "adopted,false"})
+  void frozenRedis_connectionIsReleased_andOnlyThenDoesTheCallerWait(
+      String mode, boolean cacheOutside) throws Exception {
+    Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");
+    Ledger ledger = app.context.getBean(Ledger.class);
+    CountDownLatch released = new CountDownLatch(1);
+    afterRelease = released::countDown;
+    beforeCommit =
+        () -> {
+          cacheOld(app, "k");
+          redis.pause();
+        };
+    CompletableFuture<String> write =
+        later(
+            () -> {
+              ledger.evict("k", () -> {});
+              return value(app, "k");
+            });
+    try {
+      eventually(() -> released.getCount() == 0);
+    } finally {
+      redis.resume();
+    }
+    assertThat(write.join()).isNull();
+  }
+
+  @Test
+  void transactionalMethodWithoutCacheAnnotations_returnsAfterTheDelivery() throws SQLException {
+    Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
+    beforeCommit = () -> cacheOld(app, "k");
+    app.context.getBean(Editor.class).uncached(app.cache("k")::clear);
+    assertThat(redis.console().command("EXISTS", "k::k")).isEqualTo(0L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"native", "aware"})
+  void putThatFollowsTheCommit_outlivesTheDelivery(String mode) throws SQLException {
+    Instance app = start(mode, true, "paddock.outbox.poll-interval=1m");
+    Editor editor = app.context.getBean(Editor.class);
+    for (int i = 0; i < 20; i++) {
+      editor.put("inner" + i, () -> inTransaction(() -> {}));
+      String deferred = "deferred" + i;
+      editor.uncached(() -> editor.put(deferred, () -> {}));
+    }
+    for (int i = 0; i < 20; i++) {
+      for (String key : List.of("inner" + i, "deferred" + i)) {
+        eventually(() -> "new".equals(app.cache("forms").get(key, String.class)));
+      }
+    }
+  }
+
+  @Test
+  void onMySql_rowsAreInsertedAfterTheLastSavepoint() throws SQLException {
+    Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
+    Ledger ledger = app.context.getBean(Ledger.class);
+    posingAsMySql = true;
+    Runnable evict = () -> assertThat(rowsOf(() -> ledger.evict("k", () -> {}))).isZero();
+    assertThat(rowsOf(() -> inTransaction(evict))).isOne();
+
+    Editor editor = app.context.getBean(Editor.class);
+    Runnable twoCommits = () -> Stream.of(1, 2).forEach(each -> inTransaction(() -> {}));
+    assertThat(rowsOf(() -> editor.importAll(twoCommits))).isEqualTo(2);
+
+    beforeCommit = () -> app.cache("k").evict("during the final flush");
+    assertThat(rowsOf(() -> inTransaction(evict))).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"native", "adopted"})
+  void keyThatCannotBeConverted_goesToTheErrorHandler_andTheWriteCommits(String mode)
+      throws SQLException {
+    Editor editor = start(mode, true).context.getBean(Editor.class);
+    jdbc.execute("CREATE TABLE entry (id INT)");
+    editor.save(new Form(), () -> jdbc.update("INSERT INTO entry VALUES (1)"));
+    assertThat(jdbc.queryForList("SELECT * FROM entry")).hasSize(1);
+  }
+
+  @Test
+  void clearAroundManyCommits_hasARowInEach_butScansAFewTimes() throws SQLException {
+    Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
+    Editor editor = app.context.getBean(Editor.class);
+    Runnable commits =
+        () -> {
+          for (int i = 0; i < 200; i++) {
+            editor.uncached(() -> {});
+          }
+        };
+    try (CommandCounter commands = CommandCounter.on(redis)) {
+      assertThat(rowsOf(() -> editor.importAll(commits))).isEqualTo(200);
+      assertThat(commands.counts().get("KEYS")).isBetween(2L, 100L);
+    }
+    assertThat(Outboxes.states(app.context.getBeanFactory()).values())
+        .singleElement()
+        .satisfies(state -> assertThat(state.delivered()).isEqualTo(200));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"off,false", "no,false", "0,false", "on,true", "TRUE,true"})
+  void enabled_isReadAsABoolean(String value, boolean enabled) throws SQLException {
+    Outbox.createTable(database);
+    Contexts.runner(redis.port())
+        .withBean(DataSource.class, () -> database)
+        .withPropertyValues("paddock.outbox.enabled=" + value)
+        .run(context -> assertThat(context.containsBean(Outboxes.BEAN_NAME)).isEqualTo(enabled));
   }
 
   @Test
