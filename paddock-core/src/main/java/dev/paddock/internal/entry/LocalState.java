@@ -11,6 +11,7 @@ import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -38,7 +39,10 @@ public final class LocalState<K, V> implements ChangeListener {
   private final @Nullable SpaceWatch watch;
   private final ExpiringMap<LoadedValue<V>> outageValues;
   private final ExpiringMap<Failure> failures;
-  private final AtomicLongArray stripes = new AtomicLongArray(STRIPES);
+
+  /** Created by the first change, so that an idle cache stays small. */
+  private volatile @Nullable AtomicLongArray stripes;
+
   private final AtomicLong generation = new AtomicLong();
 
   /** Makes checking a stamp and writing one step with respect to invalidations. */
@@ -106,7 +110,8 @@ public final class LocalState<K, V> implements ChangeListener {
 
   /** Changes whenever the key, or one that shares its stripe, is invalidated. */
   public long stamp(StoreKey key) {
-    return generation.get() + stripes.get(stripe(key));
+    AtomicLongArray changes = stripes;
+    return generation.get() + (changes == null ? 0 : changes.get(stripe(key)));
   }
 
   private static int stripe(StoreKey key) {
@@ -162,7 +167,10 @@ public final class LocalState<K, V> implements ChangeListener {
   public void changed(StoreKey key) {
     lock.lock();
     try {
-      stripes.incrementAndGet(stripe(key));
+      AtomicLongArray changes =
+          Objects.requireNonNullElseGet(stripes, () -> new AtomicLongArray(STRIPES));
+      changes.incrementAndGet(stripe(key));
+      stripes = changes;
     } finally {
       lock.unlock();
     }

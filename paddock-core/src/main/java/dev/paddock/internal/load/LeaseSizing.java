@@ -14,6 +14,8 @@ import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.PackedHistogram;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How long the fill leases of one cache last: twice the 99th percentile of its recent load times,
@@ -48,8 +50,10 @@ final class LeaseSizing {
   private final long capMillis;
 
   private final ShortLock lock = new ShortLock();
-  private final Histogram[] slices = new Histogram[SLICES];
-  private final Histogram sum = newHistogram();
+
+  /** Null where nothing was recorded, so that an idle cache stays small. */
+  private final @Nullable Histogram[] slices = new Histogram[SLICES];
+
   private int slice;
   private long sliceEndNanos;
   private long countedNanos;
@@ -71,14 +75,11 @@ final class LeaseSizing {
     this.capMillis = Limits.millisRoundedUp(config.leaseCap());
     this.leaseMillis = Limits.millisRoundedUp(config.leaseTime());
     this.sliceEndNanos = env.nanoTime() + SLICE.toNanos();
-    for (int i = 0; i < SLICES; i++) {
-      slices[i] = newHistogram();
-    }
   }
 
   /** Milliseconds with two digits; grows with the longest load. */
   private static Histogram newHistogram() {
-    return new Histogram(2);
+    return new PackedHistogram(2);
   }
 
   /** How long the next lease lasts, in milliseconds. */
@@ -105,7 +106,12 @@ final class LeaseSizing {
     try {
       long now = env.nanoTime();
       slide(now);
-      slices[slice].recordValue(millis);
+      Histogram current = slices[slice];
+      if (current == null) {
+        current = newHistogram();
+        slices[slice] = current;
+      }
+      current.recordValue(millis);
       countedLoads++;
       // The first ones count one by one: then it matters most, and it costs least.
       if (countedLoads >= MIN_LOADS
@@ -121,7 +127,7 @@ final class LeaseSizing {
   private void slide(long now) {
     for (int passed = 0; now - sliceEndNanos >= 0 && passed < SLICES; passed++) {
       slice = (slice + 1) % SLICES;
-      slices[slice].reset();
+      slices[slice] = null;
       sliceEndNanos += SLICE.toNanos();
     }
     if (now - sliceEndNanos >= 0) {
@@ -130,9 +136,11 @@ final class LeaseSizing {
   }
 
   private void recount() {
-    sum.reset();
+    Histogram sum = new Histogram(2);
     for (Histogram one : slices) {
-      sum.add(one);
+      if (one != null) {
+        sum.add(one);
+      }
     }
     if (sum.getTotalCount() >= MIN_LOADS) {
       long wanted = sum.getValueAtPercentile(PERCENTILE) * FACTOR;
