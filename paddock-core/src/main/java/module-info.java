@@ -7,6 +7,9 @@ module dev.paddock.core {
 
   exports dev.paddock;
   exports dev.paddock.spi;
+  exports dev.paddock.internal.claim to
+      dev.paddock.redis,
+      dev.paddock.spring.boot;
 
   uses dev.paddock.spi.LeaseStoreProvider;
   uses dev.paddock.spi.StoreProvider;

@@ -7,5 +7,6 @@ module dev.paddock.redis {
   exports dev.paddock.redis;
   exports dev.paddock.redis.internal to
       dev.paddock.redis.jedis,
-      dev.paddock.redis.lettuce;
+      dev.paddock.redis.lettuce,
+      dev.paddock.spring.boot;
 }

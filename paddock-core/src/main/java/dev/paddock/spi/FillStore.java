@@ -147,7 +147,8 @@ public interface FillStore {
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis);
 
   /**
-   * Frees a lease without storing a value. Idempotent.
+   * Frees a lease without storing a value. Idempotent. If it was the first grant of its epoch, and
+   * there is no waiter, cool-down or hold-off, the store may delete its record.
    *
    * @param key which value
    * @param owner the owner of the lease
@@ -157,6 +158,19 @@ public interface FillStore {
    */
   CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis);
+
+  /**
+   * Frees the lease of a load that is still running, and keeps its record so that a late fill
+   * counts. Idempotent.
+   *
+   * @param key which value
+   * @param owner the owner of the lease
+   * @param graceMillis how long the lease's record is kept
+   * @return true if the lease was this owner's; by default the result of {@link #release}
+   */
+  default CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
+    return release(key, owner, 0, graceMillis);
+  }
 
   /**
    * Asks for hints that something happened to a key. Hints are an optimisation: the engine polls

@@ -7,13 +7,13 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -34,11 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class AdoptedForm {
   private static final byte[] LEASE_START = "pdk:adopted:{".getBytes(US_ASCII);
   private static final byte[] ANY_LEASE = "pdk:adopted:{*}:".getBytes(US_ASCII);
-  private static final Duration LONGEST = Duration.ofMillis(ScriptArguments.MILLIS_MAX);
-
-  /* A payload exists only in the process: this marker, the TTL in ms, the application's bytes. */
-  private static final int MARKER = 0x50444b41;
-  private static final int PREFIX = Integer.BYTES + Long.BYTES;
 
   private AdoptedForm() {}
 
@@ -96,11 +91,7 @@ public final class AdoptedForm {
    * @return what the cache's codec returns for the value
    */
   public static byte[] payload(byte[] bytes, @Nullable Duration timeToLive) {
-    if (timeToLive == null || timeToLive.isZero() || timeToLive.isNegative()) {
-      return wrap(bytes, 0, 0);
-    }
-    Duration bounded = timeToLive.compareTo(LONGEST) > 0 ? LONGEST : timeToLive;
-    return wrap(bytes, 0, Math.max(1, bounded.toMillis()));
+    return RawValues.payload(bytes, timeToLive);
   }
 
   /**
@@ -111,11 +102,7 @@ public final class AdoptedForm {
    * @throws IllegalArgumentException if it is not the payload of an adopted value
    */
   public static byte[] bytes(byte[] payload) {
-    if (payload.length < PREFIX || ByteBuffer.wrap(payload).getInt() != MARKER) {
-      throw new IllegalArgumentException(
-          "the codec of an adopted cache must encode with AdoptedForm.payload");
-    }
-    return Arrays.copyOfRange(payload, PREFIX, payload.length);
+    return RawValues.bytes(payload);
   }
 
   /**
@@ -140,18 +127,5 @@ public final class AdoptedForm {
         .put(ANY_LEASE)
         .put(keyPattern)
         .array();
-  }
-
-  static byte[] wrap(byte[] bytes, int from, long ttlMillis) {
-    int length = bytes.length - from;
-    return ByteBuffer.allocate(PREFIX + length)
-        .putInt(MARKER)
-        .putLong(ttlMillis)
-        .put(bytes, from, length)
-        .array();
-  }
-
-  static long ttlMillis(byte[] payload) {
-    return ByteBuffer.wrap(payload).getLong(Integer.BYTES);
   }
 }

@@ -433,6 +433,16 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis) {
+    return release(key, owner, coolDownMillis, graceMillis, false);
+  }
+
+  @Override
+  public CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
+    return release(key, owner, 0, graceMillis, true);
+  }
+
+  private CompletionStage<Boolean> release(
+      StoreKey key, String owner, long coolDownMillis, long graceMillis, boolean early) {
     ScriptArguments.atLeast(0, coolDownMillis, "coolDownMillis");
     ScriptArguments.atLeast(1, graceMillis, "graceMillis");
     byte[][] args = {
@@ -441,6 +451,10 @@ public final class RedisFillStore implements FillStore {
       ScriptArguments.millis(graceMillis),
       channels
     };
+    if (early) {
+      args = Arrays.copyOf(args, args.length + 1);
+      args[args.length - 1] = YES;
+    }
     return call(Script.RELEASE, key, args, Replies::release);
   }
 

@@ -6,12 +6,10 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.paddock.internal.claim.RawValues;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -100,10 +98,6 @@ final class ScriptText {
   }
 
   static String sha1(byte[] bytes) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bytes));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("each JVM has SHA-1", e);
-    }
+    return RawValues.digest(bytes);
   }
 }

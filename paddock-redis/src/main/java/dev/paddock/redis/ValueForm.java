@@ -6,6 +6,7 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -86,7 +87,7 @@ enum ValueForm {
 
     @Override
     long ttlMillis(StoredEntry entry, long requested) {
-      return AdoptedForm.ttlMillis(entry.payload());
+      return RawValues.ttlMillis(entry.payload());
     }
 
     @Override
@@ -113,7 +114,7 @@ enum ValueForm {
     }
 
     private StoredEntry entry(byte[] bytes, int from, long epoch) {
-      byte[] payload = AdoptedForm.wrap(bytes, from, 0);
+      byte[] payload = RawValues.wrap(bytes, from, 0);
       return new StoredEntry(false, false, EntryFormat.MILLIS_MAX, 0, 0, epoch, 0, 0, payload);
     }
   };

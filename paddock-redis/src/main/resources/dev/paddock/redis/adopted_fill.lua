@@ -7,12 +7,30 @@
 -- Invariant  Stores only while L still has the epoch, and replaces only the value that L names.
 --            Within an epoch a lower seq never replaces a higher one.
 
+local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+
+local text = redis.pcall('GET', L)
+
+-- The usual case: L still begins with this grant, nobody waits, and there is no value.
+if type(text) == 'string' and sub(text, 1, GRANT) == grant and sub(text, AWAITED, AWAITED) == '0'
+  and ttl ~= '-' then
+  local reply
+  if ttl == '0' then
+    reply = redis.pcall('SET', V, bytes, 'NX')
+  else
+    reply = redis.pcall('SET', V, bytes, 'PX', ttl, 'NX')
+  end
+  if reply and not failed(reply) then
+    redis.pcall('DEL', L)
+    return 'STORED ' .. clock[1] .. ' ' .. clock[2]
+  end
+end
+
 -- rules.lua
 
-local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local owner, epoch, seq = sub(grant, 1, 32), sub(grant, 34, 49), number(sub(grant, 51))
 
-local record = lease(redis.pcall('GET', L))
+local record = lease(text)
 local mine = owns(record, owner)
 
 local function free(status)

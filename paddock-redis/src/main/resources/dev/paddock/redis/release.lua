@@ -1,17 +1,28 @@
 -- RELEASE: frees a lease without storing a value.
 --
 -- KEYS       1 V, 2 L
--- ARGV       1 owner, 2 cool-down ms (0 for none), 3 grace ms, 4 channels (P plain, S sharded)
+-- ARGV       1 owner, 2 cool-down ms (0 for none), 3 grace ms, 4 channels (P plain, S sharded),
+--            5 optional: 1 if the owner's load goes on
 -- Reply      status (RELEASED, NOT_OWNER), now
 -- Invariant  Only the owner's own lease. Epoch and seq stay for the grace, so that a fill under an
---            earlier lease of the epoch still counts. Never refused under OOM.
+--            earlier lease of the epoch still counts; a record that no other load can need is
+--            deleted instead. Never refused under OOM.
+
+local text = redis.pcall('GET', L)
+
+-- The usual case: the first grant of its epoch, with no waiter, cool-down or hold-off.
+if type(text) == 'string' and sub(text, 1, 32) == ARGV[1] and sub(text, 51, GRANT) == '0000000001'
+  and sub(text, 96, AWAITED) == '0000000000000000 0' and ARGV[2] + 0 == 0 and ARGV[5] ~= '1'
+  and not failed(redis.pcall('DEL', L)) then
+  return 'RELEASED ' .. clock[1] .. ' ' .. clock[2]
+end
 
 -- rules.lua
 
 local owner, cool_down_millis, grace_millis, channels =
   ARGV[1], number(ARGV[2]), number(ARGV[3]), ARGV[4]
 
-local record = lease(redis.pcall('GET', L))
+local record = lease(text)
 if not owns(record, owner) then
   return answer('NOT_OWNER')
 end

@@ -16,6 +16,8 @@ import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.adopt.CacheCoordinator;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.entry.Barriers;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
@@ -40,13 +42,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One cache: checks arguments and passes calls to {@link ReadPath} and {@link Changes}. */
-final class CacheEngine<K, V> implements Cache<K, V> {
+final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
   private final CallOptions<K, V> defaults;
   final CacheParts<K, V> parts;
   final ReadPath<K, V> reads;
   final Changes changes;
+  private final CacheCoordinator<K, V> coordinator;
 
   /** Null without a bulk loader. */
   private final @Nullable CoalescedLoads<K, V> coalesced;
@@ -61,7 +64,8 @@ final class CacheEngine<K, V> implements Cache<K, V> {
     this.defaults = CallOptions.of(config);
     this.parts = CacheParts.of(engine, config, limiter);
     this.reads = new ReadPath<>(parts, gate);
-    this.changes = new Changes(parts, reads.flights);
+    this.coordinator = new CacheCoordinator<>(parts, reads.flights, defaults, () -> reads.enabled);
+    this.changes = new Changes(parts, reads.flights, coordinator);
     BulkLoader<K, V> bulkLoader = config.bulkLoader();
     this.coalesced = bulkLoader == null ? null : new CoalescedLoads<>(parts, bulkLoader);
   }
@@ -83,7 +87,12 @@ final class CacheEngine<K, V> implements Cache<K, V> {
 
   @Override
   public int queuedInvalidations() {
-    return changes.invalidations.queued();
+    return changes.invalidations.queued() + coordinator.queued();
+  }
+
+  @Override
+  public Coordinator coordinator() {
+    return coordinator;
   }
 
   @Override

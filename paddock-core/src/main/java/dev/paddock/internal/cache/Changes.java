@@ -8,6 +8,7 @@ import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.adopt.CacheCoordinator;
 import dev.paddock.internal.entry.Barriers;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
@@ -44,13 +45,15 @@ final class Changes {
   private final boolean returnWhenQueued;
   final Invalidations invalidations;
   private final WriteOrder order;
+  private final CacheCoordinator<?, ?> adopted;
   private final Map<Long, CompletableFuture<@Nullable Void>> pending = new ConcurrentHashMap<>();
   private final AtomicLong ids = new AtomicLong();
 
   /** Puts that expired in a long queue are resent a few at a time, or they would expire again. */
   private final LoadGate resends = new LoadGate(64, Integer.MAX_VALUE);
 
-  Changes(CacheParts<?, ?> cache, FlightTable<?, ?> flights) {
+  Changes(CacheParts<?, ?> cache, FlightTable<?, ?> flights, CacheCoordinator<?, ?> adopted) {
+    this.adopted = adopted;
     this.cache = cache;
     this.flights = flights;
     this.engine = cache.engine();
@@ -64,7 +67,8 @@ final class Changes {
   /** Replays the queue, and once more after the writes in progress, which may add to it. */
   CompletableFuture<?> drain() {
     CompletableFuture<?>[] writes = pending.values().toArray(CompletableFuture[]::new);
-    CompletableFuture<Void> replayed = invalidations.flush();
+    CompletableFuture<Void> replayed =
+        CompletableFuture.allOf(invalidations.flush(), adopted.drain());
     return writes.length == 0
         ? replayed
         : CompletableFuture.allOf(replayed, CompletableFuture.allOf(writes))
@@ -79,6 +83,7 @@ final class Changes {
           new StoreException("closed before the store confirmed the write", null, true));
     }
     invalidations.close();
+    adopted.close();
   }
 
   /**

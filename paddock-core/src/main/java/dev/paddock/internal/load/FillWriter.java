@@ -101,10 +101,18 @@ final class FillWriter {
 
   /** Releases a lease; completes with true if the owner still had it. Never fails. */
   CompletionStage<Boolean> release(StoreKey key, String owner, long coolDownMillis) {
+    long grace = graceMillis(leases.leaseMillis());
+    return release(key, () -> gateway.store().release(key, owner, coolDownMillis, grace));
+  }
+
+  /** Releases the lease of a load that goes on, and whose fill is still to count. */
+  CompletionStage<Boolean> releaseEarly(StoreKey key, String owner) {
+    long grace = graceMillis(leases.leaseMillis());
+    return release(key, () -> gateway.store().releaseEarly(key, owner, grace));
+  }
+
+  private CompletionStage<Boolean> release(StoreKey key, Supplier<CompletionStage<Boolean>> send) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    Supplier<CompletionStage<Boolean>> send =
-        () ->
-            gateway.store().release(key, owner, coolDownMillis, graceMillis(leases.leaseMillis()));
     gateway.call(
         cache.config().name(),
         "RELEASE",

@@ -149,6 +149,10 @@ public final class Flight<K, V> {
   // The load.
   private volatile @Nullable FillLease lease;
   private boolean degradedLease;
+
+  /** The load has its value, and waits until it may be stored. */
+  private volatile boolean deferred;
+
   private volatile @Nullable LoadAttempt<K, V> attempt;
   private LoadGate.@Nullable Ticket admission;
   private @Nullable LoadPermits<K, V> permits;
@@ -269,6 +273,10 @@ public final class Flight<K, V> {
 
   // For who looks from outside, between turns.
 
+  StoreKey key() {
+    return key;
+  }
+
   public boolean holdsLease() {
     return lease != null;
   }
@@ -285,7 +293,7 @@ public final class Flight<K, V> {
 
   /** Whether the load runs although nobody waits for it any more. */
   public boolean isOverdue() {
-    return state == State.ABANDONED;
+    return state == State.ABANDONED && !deferred;
   }
 
   /** The key was written or invalidated by this process: new callers can't find the flight now. */
@@ -317,7 +325,9 @@ public final class Flight<K, V> {
           CompletionStage<Boolean> released =
               holder == null
                   ? CompletableFuture.completedFuture(false)
-                  : table.writer.release(key, holder, 0);
+                  : close
+                      ? table.writer.release(key, holder, 0)
+                      : table.writer.releaseEarly(key, holder);
           if (close) {
             onClose();
           }
@@ -348,6 +358,10 @@ public final class Flight<K, V> {
 
   private void onInternalFailure(Throwable bug) {
     dropLease(0);
+    LoadAttempt<K, V> load = attempt;
+    if (load != null) {
+      load.settled.complete(null);
+    }
     for (Call<K, V> call : finish()) {
       call.unblock();
       call.fail(
@@ -776,7 +790,8 @@ public final class Flight<K, V> {
     callers.coverAll();
     state = State.LOADING;
     LoadAttempt<K, V> load =
-        new LoadAttempt<>(cache, key, degradedLease ? null : lease, lease != null, staleEntry);
+        new LoadAttempt<>(this, cache, degradedLease ? null : lease, lease != null, staleEntry);
+    load.storeFailed = localOnly || outage;
     attempt = load;
     if (early != null && lease != null && staleEntry != null) {
       cache.early().begun(key.toString(), early, gateway.store().nowMillis(key));
@@ -835,15 +850,7 @@ public final class Flight<K, V> {
     if (callers.isEmpty()) {
       cache.events().refreshFailed(key, null);
     }
-    FillLease held = lease;
-    if (held != null) {
-      // Kept for the fill that may still come; only its renewal ends, so that it lapses.
-      held.end();
-    }
-    endLoad(false);
-    leaveAdmission();
-    table.remove(key, this);
-    state = State.ABANDONED;
+    abandon();
     for (Call<K, V> call : callers.all()) {
       if (!load.holds(call)) {
         callers.remove(call);
@@ -857,10 +864,55 @@ public final class Flight<K, V> {
     }
   }
 
-  private void onLoaded(LoadAttempt<K, V> load) {
-    if (attempt != load || !isLoading()) {
+  private void abandon() {
+    FillLease held = lease;
+    if (held != null) {
+      // Kept for the fill that may still come; only its renewal ends, so that it lapses.
+      held.end();
+    }
+    endLoad(false);
+    leaveAdmission();
+    table.remove(key, this);
+    state = State.ABANDONED;
+  }
+
+  /** Lets others load if a value that is ready has not been offered to the store by then. */
+  void standAsideAfter(LoadAttempt<K, V> load, long nanos) {
+    serial.execute(
+        () -> {
+          if (attempt == load && state == State.LOADING) {
+            deferred = true;
+            load.ended(LoadEnd.LOADED);
+            startTimer(nanos, () -> serial.execute(() -> standAside(load)));
+          }
+        });
+  }
+
+  private void standAside(LoadAttempt<K, V> load) {
+    if (attempt != load || state != State.LOADING) {
       return;
     }
+    abandon();
+    table.forget(this);
+    FillLease held = lease;
+    if (held != null && !degradedLease) {
+      table.writer.releaseEarly(key, held.owner);
+    }
+    List<Call<K, V>> others = callers.all();
+    others.remove(load.sponsor);
+    others.forEach(callers::remove);
+    startOver(others);
+  }
+
+  private void onLoaded(LoadAttempt<K, V> load) {
+    boolean filling = attempt == load && isLoading() && useResult(load);
+    if (!filling) {
+      load.settled.complete(null);
+    }
+  }
+
+  /** Returns whether a fill was sent. */
+  private boolean useResult(LoadAttempt<K, V> load) {
     cancelTimer();
     leaveAdmission();
     requireNonNull(permits).end(false);
@@ -871,7 +923,7 @@ public final class Flight<K, V> {
         table.leases.loaded(load.elapsedNanos());
       }
       load.ended(run.value() == null ? LoadEnd.ABSENT : LoadEnd.LOADED);
-      onValue(load);
+      return onValue(load);
     } else if (run.isGivenUp() || (load.leader != null && run.failedByInterrupt())) {
       load.ended(LoadEnd.INTERRUPTED);
       boolean retry = state == State.LOADING && requireNonNull(permits).wasMissing();
@@ -880,9 +932,10 @@ public final class Flight<K, V> {
       load.ended(LoadEnd.FAILED);
       onLoadFailed(load, failure);
     }
+    return false;
   }
 
-  private void onValue(LoadAttempt<K, V> load) {
+  private boolean onValue(LoadAttempt<K, V> load) {
     if (localOnly || outage) {
       load.keepForOutage();
     }
@@ -905,7 +958,9 @@ public final class Flight<K, V> {
                     }
                     settle(
                         load, FillWriter.isProof(outcome) && load.mayShare(fill, requests.markers));
+                    load.settled.complete(outcome);
                   }));
+      return true;
     } else if (held != null && !callers.late().isEmpty() && !load.run().isSkipped()) {
       // An invalidation frees the lease, so still owning it is as good a proof as a stored fill.
       awaitProof(held);
@@ -923,6 +978,7 @@ public final class Flight<K, V> {
         settle(load, false);
       }
     }
+    return false;
   }
 
   private void awaitProof(FillLease held) {

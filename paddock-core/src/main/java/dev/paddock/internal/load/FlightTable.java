@@ -4,7 +4,8 @@
  */
 package dev.paddock.internal.load;
 
-import dev.paddock.AsyncLoader;
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.Loader;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.entry.EntryCoder;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The in-flight loads of one cache: starts them, lets calls join them, and limits their number. */
@@ -127,6 +129,11 @@ public final class FlightTable<K, V> {
         });
   }
 
+  /** Lets a call load by itself, within the load limits. Nothing is shared or stored. */
+  public void loadPrivately(Call<K, V> call) {
+    loadAlone(call, Flight.Mode.PRIVATE);
+  }
+
   /** Starts a flight for one caller that nobody can join. */
   void loadAlone(Call<K, V> call, Flight.Mode mode) {
     begin(newFlight(call.storeKey, mode, null), List.of(call), null);
@@ -154,7 +161,7 @@ public final class FlightTable<K, V> {
   boolean waitsForThread(Call<K, V> call) {
     return !call.blocks()
         && !call.nested
-        && !(call.loader instanceof AsyncLoader)
+        && !LoadRun.isAsynchronous(requireNonNull(call.loader))
         && !cache.loadsOnExecutor();
   }
 
@@ -238,6 +245,11 @@ public final class FlightTable<K, V> {
     if (flight != null) {
       flight.detached();
     }
+  }
+
+  /** Detaches every key that has a flight and passes the test. */
+  public void detachAll(Predicate<StoreKey> test) {
+    all.values().stream().map(Flight::key).filter(test).forEach(this::detach);
   }
 
   void remove(StoreKey key, Flight<K, V> flight) {

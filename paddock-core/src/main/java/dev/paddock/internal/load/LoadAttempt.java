@@ -12,11 +12,13 @@ import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.entry.MarkerSnapshot;
+import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +51,14 @@ final class LoadAttempt<K, V> {
   private final StoreKey key;
   private final @Nullable FillLease lease;
   private final @Nullable StoredEntry replaced;
-  private final boolean storable;
+  final boolean storable;
+  final Flight<K, V> flight;
+
+  /** Completes, with the fill's outcome if there is one, when the flight has used the result. */
+  final CompletableFuture<@Nullable FillOutcome> settled = new CompletableFuture<>();
+
+  /** Whether it has no lease because the store failed or is full. */
+  volatile boolean storeFailed;
 
   /** The caller in whose context the loader runs; null if it runs on the executor. */
   @Nullable Call<K, V> leader;
@@ -68,13 +77,14 @@ final class LoadAttempt<K, V> {
    * @param storable whether the result may be offered to the store
    */
   LoadAttempt(
+      Flight<K, V> flight,
       CacheParts<K, V> cache,
-      StoreKey key,
       @Nullable FillLease lease,
       boolean storable,
       @Nullable StoredEntry replaced) {
     this.cache = cache;
-    this.key = key;
+    this.flight = flight;
+    this.key = flight.key();
     this.lease = lease;
     this.storable = storable;
     this.replaced = replaced;
@@ -153,6 +163,7 @@ final class LoadAttempt<K, V> {
               onEnd.run();
             });
     run.permits = permits;
+    run.attempt = this;
     return run;
   }
 
@@ -182,6 +193,15 @@ final class LoadAttempt<K, V> {
   /** Whether a caller's thread is inside the loader and can't leave it. */
   boolean holds(Call<K, V> call) {
     return call == leader && call.blocks() && !run().runsElsewhere();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // A cache has one set of parts.
+  boolean belongsTo(CacheParts<?, ?> other) {
+    return cache == other;
+  }
+
+  @Nullable String owner() {
+    return lease == null ? null : lease.owner;
   }
 
   long elapsedNanos() {

@@ -6,7 +6,6 @@ package dev.paddock.internal.load;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.AsyncLoader;
 import dev.paddock.Loader;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.load.LoadAttempt.Background;
@@ -261,7 +260,7 @@ final class LoadPermits<K, V> {
       return true;
     }
     missing = held == null || batched || (taken.getAndSet(true) && !cache.engine().isClosed());
-    if (held != null && !missing && loader instanceof AsyncLoader) {
+    if (held != null && !missing && LoadRun.isAsynchronous(loader)) {
       held.expireIfForgotten(cache);
     }
     return !missing;

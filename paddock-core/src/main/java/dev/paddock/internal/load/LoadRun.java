@@ -63,6 +63,9 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   List<Permit> callerPermits = List.of();
 
+  /** Null for a direct load. */
+  @Nullable LoadAttempt<K, V> attempt;
+
   /**
    * Makes a run.
    *
@@ -125,6 +128,8 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
                 end(null, unwrapped(error));
               }
             });
+      } else if (loader instanceof ClaimCall.Claimant) {
+        loader.load(key, this);
       } else {
         end(loader.load(key, this), null);
       }
@@ -166,6 +171,14 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     onEnd.accept(this);
   }
 
+  /** Ends the run of a {@link GrantedLoad}. The caller's interrupt flag is its own business. */
+  void endGranted(@Nullable V result, @Nullable Throwable error) {
+    value = result;
+    failure = error;
+    interrupted = error != null && isInterrupt(error);
+    onEnd.accept(this);
+  }
+
   private static boolean isInterrupt(Throwable error) {
     Throwable cause = error;
     for (int depth = 0; cause != null && depth < 20; depth++) {
@@ -198,7 +211,12 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   boolean runsElsewhere() {
     return loader instanceof BulkLoad<K, V> together
         ? together.runsElsewhere() || (permits != null && permits.awaitsBatch())
-        : loader instanceof AsyncLoader;
+        : isAsynchronous(loader);
+  }
+
+  static boolean isAsynchronous(Loader<?, ?> loader) {
+    return loader instanceof AsyncLoader
+        || (loader instanceof ClaimCall.Claimant<?, ?> claimant && !claimant.blocking());
   }
 
   StoreKey storeKey() {

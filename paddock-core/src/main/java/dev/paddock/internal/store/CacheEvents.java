@@ -161,8 +161,11 @@ public final class CacheEvents {
   }
 
   public void invalidationQueued(StoreKey key) {
-    problems.report(
-        cache, Kind.INVALIDATIONS_QUEUED, this, "failed invalidations are queued for replay", null);
+    invalidationQueued(key, "failed invalidations are queued for replay");
+  }
+
+  public void invalidationQueued(StoreKey key, String cause) {
+    problems.report(cache, Kind.INVALIDATIONS_QUEUED, this, cause, null);
     if (events.on()) {
       events.emit(new CacheEvent.InvalidationQueued(cache, key.toString()));
     }
@@ -188,6 +191,10 @@ public final class CacheEvents {
     if (events.on()) {
       events.emit(new CacheEvent.InvalidationOverflow(cache, key.toString(), cleared));
     }
+  }
+
+  public void droppedKeysCleared() {
+    problems.resolve(cache, Kind.INVALIDATIONS_OVERFLOWED, this);
   }
 
   public void replayQueueEmpty() {

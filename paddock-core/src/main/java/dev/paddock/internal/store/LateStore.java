@@ -134,6 +134,11 @@ public final class LateStore implements FillStore {
   }
 
   @Override
+  public CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
+    return ask(store -> store.releaseEarly(key, owner, graceMillis));
+  }
+
+  @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
     FillStore store = opening.opened();
     // Who watches asks again when told that nothing will come.

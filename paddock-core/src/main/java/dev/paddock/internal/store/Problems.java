@@ -73,7 +73,7 @@ public final class Problems {
     return ended;
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return active.isEmpty();
   }
 

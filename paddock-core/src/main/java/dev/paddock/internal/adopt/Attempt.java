@@ -1,0 +1,65 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.Environment;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * A command in progress, for which callers wait only during half of the command timeout.
+ *
+ * @param outcome completes with false if the command fails
+ * @param trustedIfLate what a reader that stops waiting may assume
+ */
+record Attempt(
+    EngineContext engine, CompletableFuture<?> outcome, long startNanos, boolean trustedIfLate)
+    implements Writes.Pending {
+  private static final long MIN_WAIT_NANOS = 50_000_000L;
+
+  Attempt(EngineContext engine, CompletableFuture<?> outcome) {
+    this(engine, outcome, engine.env().nanoTime(), true);
+  }
+
+  /** Starts a command, turning what it throws into a failed future. */
+  static CompletableFuture<?> call(Supplier<CompletionStage<?>> command) {
+    try {
+      return command.get().toCompletableFuture();
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  Attempt and(Attempt other) {
+    return new Attempt(
+        engine,
+        outcome.thenCombine(other.outcome, (mine, ignored) -> mine),
+        startNanos,
+        trustedIfLate);
+  }
+
+  @Override
+  public boolean isDone() {
+    return outcome.isDone();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> settled() {
+    CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
+    if (settled.isDone() || engine.isClosed()) {
+      settled.complete(trustedIfLate);
+      return settled;
+    }
+    long left =
+        engine.gateway().timeoutMillis() * 500_000L - (engine.env().nanoTime() - startNanos);
+    Environment.Timer timer =
+        engine.schedule(() -> settled.complete(trustedIfLate), Math.max(left, MIN_WAIT_NANOS));
+    var unused = settled.thenRun(timer::cancel);
+    return settled;
+  }
+}

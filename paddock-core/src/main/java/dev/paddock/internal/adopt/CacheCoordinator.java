@@ -1,0 +1,141 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.CallOptions;
+import dev.paddock.Otherwise;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.ClaimCall;
+import dev.paddock.internal.load.FlightTable;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link Coordinator} of one cache. */
+public final class CacheCoordinator<K, V> implements Coordinator {
+  private static final byte[] UNCACHED = "(uncached)".getBytes(UTF_8);
+
+  private final CacheParts<K, V> cache;
+  private final FlightTable<K, V> flights;
+  private final CallOptions<K, V> options;
+  private final BooleanSupplier enabled;
+  private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
+
+  public CacheCoordinator(
+      CacheParts<K, V> cache,
+      FlightTable<K, V> flights,
+      CallOptions<K, V> options,
+      BooleanSupplier enabled) {
+    this.cache = cache;
+    this.flights = flights;
+    this.options = options.expectMiss();
+    this.enabled = enabled;
+  }
+
+  @Override
+  public Claim claim(
+      byte[] key, boolean blocking, byte @Nullable [] unreadable, @Nullable Duration maxWait) {
+    ClaimCall<K, V> call =
+        call(
+            key,
+            maxWait == null ? options : options.maxWait(maxWait).otherwise(Otherwise.fail()),
+            blocking);
+    if (unreadable != null) {
+      byte[] payload = RawValues.payload(unreadable, null);
+      call.broken = new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
+      cache.events().unreadable(call.storeKey, "the application's cache could not read it");
+    }
+    if (admit(call)) {
+      flights.enter(List.of(call), false);
+    }
+    return call;
+  }
+
+  @Override
+  public Claim acquirePermit(boolean blocking) {
+    ClaimCall<K, V> call = call(UNCACHED, options.otherwise(Otherwise.fail()), blocking);
+    if (!enabled.getAsBoolean()) {
+      call.answer().complete(new Claim.Unstored(null));
+    } else if (admit(call)) {
+      flights.loadPrivately(call);
+    }
+    return call;
+  }
+
+  @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.
+  private ClaimCall<K, V> call(byte[] key, CallOptions<K, V> terms, boolean blocking) {
+    return ClaimCall.of((K) key, storeKey(key), terms, cache.engine().env().nanoTime(), blocking);
+  }
+
+  private boolean admit(ClaimCall<K, V> call) {
+    return call.blocks() || cache.engine().admit(cache.config().name(), call.answer(), 1);
+  }
+
+  private StoreKey storeKey(byte[] key) {
+    return StoreKey.of(cache.space().prefix(), key);
+  }
+
+  @Override
+  public void onRead(byte[] key, boolean hit) {
+    if (!cache.engine().events().on() && cache.engine().problems().isEmpty()) {
+      return;
+    }
+    if (hit) {
+      cache.events().hit(storeKey(key), false);
+    } else {
+      cache.events().miss(storeKey(key));
+    }
+  }
+
+  @Override
+  public Writes writes() {
+    OrderedWrites known = writes.get();
+    if (known == null) {
+      writes.compareAndSet(null, new OrderedWrites(cache, flights, executor()));
+    }
+    return requireNonNull(writes.get());
+  }
+
+  @Override
+  public Executor executor() {
+    return task -> {
+      if (!cache.engine().execute(task)) {
+        task.run();
+      }
+    };
+  }
+
+  public int queued() {
+    OrderedWrites known = writes.get();
+    return known == null ? 0 : known.queued();
+  }
+
+  /** Finishes the writes in progress, and replays those that failed. */
+  public CompletableFuture<?> drain() {
+    OrderedWrites known = writes.get();
+    return known == null ? completedFuture(true) : known.drain();
+  }
+
+  public void close() {
+    OrderedWrites known = writes.get();
+    if (known != null) {
+      known.close();
+    }
+  }
+}

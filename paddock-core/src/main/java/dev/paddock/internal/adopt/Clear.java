@@ -1,0 +1,98 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** An unconfirmed change to all keys of a pattern. Guarded by the lock of its {@link Ledger}. */
+final class Clear {
+  private static final int FILTER_BITS = 22;
+
+  enum State {
+    /** Its caller is still waiting for it, so readers need not. */
+    CALLING,
+    /** Its first attempt runs in the background. */
+    BACKGROUND,
+    /** It failed, and is queued for replay. */
+    QUEUED,
+    /** It will never be replayed, so only this process's readers delete its keys. */
+    DROPPED,
+    /** It revokes leases and leaves values alone. */
+    FENCING
+  }
+
+  final KeyRange range;
+  final Deleter deleter;
+  final long sequence;
+  private final Predicate<KeyRange> matcher;
+  State state;
+
+  /** The keys that this process has written or deleted since. */
+  final Set<KeyRange> spared = new HashSet<>();
+
+  boolean hasLaterPut;
+
+  /** If not null, the hashes of the only keys that it covers. */
+  @Nullable BitSet only;
+
+  /** Whether the last attempt succeeded. */
+  volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
+
+  /** The keys that are being deleted, until {@link #batchEnded} completes. */
+  Predicate<KeyRange> batch = key -> false;
+
+  CompletableFuture<Boolean> batchEnded = completedFuture(true);
+
+  Clear(KeyRange range, Deleter deleter, long sequence, State state) {
+    this.range = range;
+    this.deleter = deleter;
+    this.sequence = sequence;
+    this.state = state;
+    this.matcher = range.matcher();
+  }
+
+  boolean matches(KeyRange key) {
+    return matcher.test(key);
+  }
+
+  boolean covers(KeyRange key) {
+    return matches(key) && !spared.contains(key) && (only == null || only.get(hash(key)));
+  }
+
+  boolean guardsReads() {
+    return state != State.CALLING && state != State.FENCING;
+  }
+
+  boolean isRunning() {
+    return !attempt.isDone();
+  }
+
+  /** Makes a dropped clear cover a key, or all of its keys. */
+  void include(KeyRange dropped) {
+    if (dropped.isPattern()) {
+      only = null;
+      spared.clear();
+    } else {
+      spared.remove(dropped);
+      if (only != null) {
+        only.set(hash(dropped));
+      }
+    }
+  }
+
+  /** Fibonacci hashing spreads the hash codes of similar keys. */
+  private static int hash(KeyRange key) {
+    return (key.text().hashCode() * 0x9E3779B9) >>> (Integer.SIZE - FILTER_BITS);
+  }
+}

@@ -1,0 +1,502 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.adopt.Clear.State;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.load.CacheParts;
+import dev.paddock.spi.ReplayQueue;
+import dev.paddock.spi.ShortLock;
+import dev.paddock.spi.StoreKey;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The writes of one cache that the store has not confirmed: the latest of each key, the clears, and
+ * the queue of those that failed. It decides and records, but sends nothing. Apart from the queue,
+ * it holds only what the Redis client is still working on. Thread-safe.
+ */
+final class Ledger {
+  private static final int MAX_CLEARS = 1_000;
+  private static final int MAX_SPARED = 100_000;
+
+  /** What to do with a write's next command. */
+  sealed interface Turn {
+    /** Send it, and then call {@link #sent}. */
+    record Go() implements Turn {}
+
+    /** Ask again when another command on the key has ended. */
+    record Wait(CompletableFuture<?> busy) implements Turn {}
+
+    /** A later write does its work. */
+    record Skip(CompletableFuture<Boolean> outcome) implements Turn {}
+  }
+
+  private final CacheParts<?, ?> cache;
+  private final Function<KeyRange, CompletionStage<?>> replay;
+  private final int capacity;
+  final ReplayQueue<KeyRange> queue;
+
+  private final ShortLock lock = new ShortLock();
+  private final Map<KeyRange, KeyWrite> keys = new ConcurrentHashMap<>();
+  private final List<Clear> clears = new CopyOnWriteArrayList<>();
+
+  /** The background command that is changing each key's value. */
+  private final Map<KeyRange, CompletableFuture<Boolean>> sending = new HashMap<>();
+
+  private long sequence;
+
+  Ledger(CacheParts<?, ?> cache, Function<KeyRange, CompletionStage<?>> replay) {
+    this.cache = cache;
+    this.replay = replay;
+    this.capacity = cache.config().maxQueuedInvalidations();
+    // Clears are retried apart from keys, because a server may refuse only one kind.
+    this.queue =
+        new ReplayQueue<>(
+            cache.engine().env(),
+            (int) Math.min(Integer.MAX_VALUE, (long) capacity + MAX_CLEARS),
+            KeyRange::isPattern);
+  }
+
+  /** Runs several steps as one. */
+  <T extends @Nullable Object> T locked(Supplier<T> steps) {
+    lock.lock();
+    try {
+      return steps.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void run(Runnable steps) {
+    lock.lock();
+    try {
+      steps.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Takes no lock. */
+  boolean isEmpty() {
+    return keys.isEmpty() && clears.isEmpty();
+  }
+
+  /** The attempts that are running. */
+  CompletableFuture<?> attempts() {
+    return locked(
+        () ->
+            CompletableFuture.allOf(
+                Stream.concat(
+                        keys.values().stream().map(write -> write.attempt),
+                        clears.stream().map(clear -> clear.attempt))
+                    .toArray(CompletableFuture[]::new)));
+  }
+
+  // ---------------------------------------------------------------- keys
+
+  KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
+    return locked(
+        () -> {
+          KeyWrite write = supersede(key, deleter, isPut);
+          write.guardsReads |= background;
+          for (Clear clear : clears) {
+            if (clear.state != State.FENCING && clear.matches(key)) {
+              write.guardsReads |= clear.guardsReads() && clear.covers(key);
+              clear.hasLaterPut |= isPut;
+              spare(clear, key);
+            }
+          }
+          return write;
+        });
+  }
+
+  private KeyWrite supersede(KeyRange key, Deleter deleter, boolean isPut) {
+    KeyWrite write = new KeyWrite(key, deleter, isPut, sequence++, now());
+    KeyWrite before = keys.put(key, write);
+    write.replacedAnother = before != null;
+    write.guardsReads = before != null && before.guardsReads;
+    return write;
+  }
+
+  /** A clear that can no longer tell later writes from old values gives up, as Spring's would. */
+  private void spare(Clear clear, KeyRange key) {
+    if (clear.covers(key) && clear.spared.add(key) && clear.spared.size() > MAX_SPARED) {
+      clears.remove(clear);
+      if (clear.state == State.QUEUED) {
+        giveUp(clear);
+      }
+    }
+  }
+
+  /** Returns a new eviction of a key if a clear covers it and nobody is deleting it yet. */
+  @Nullable KeyWrite repair(KeyRange key) {
+    return locked(
+        () -> {
+          KeyWrite current = keys.get(key);
+          for (Clear clear : clears) {
+            if (clear.guardsReads()
+                && clear.covers(key)
+                && (current == null || current.sequence < clear.sequence)) {
+              KeyWrite write = supersede(key, clear.deleter, false);
+              write.isRepair = true;
+              write.guardsReads = true;
+              return write;
+            }
+          }
+          return null;
+        });
+  }
+
+  /** Returns the deleter of a fence that has yet to reach a key, which the caller now fences. */
+  @Nullable Deleter takeFromFences(KeyRange key) {
+    return locked(
+        () -> {
+          Deleter found = null;
+          for (Clear clear : clears) {
+            if (clear.state == State.FENCING && clear.covers(key)) {
+              spare(clear, key);
+              found = clear.deleter;
+            }
+          }
+          return found;
+        });
+  }
+
+  @Nullable KeyWrite latest(KeyRange key) {
+    return keys.get(key);
+  }
+
+  /** Starts another attempt at a failed write. Returns false if it needs none. */
+  boolean restart(KeyWrite write) {
+    return locked(
+        () -> {
+          boolean due = write.failed && write.attempt.isDone();
+          if (due) {
+            write.attempt = new CompletableFuture<>();
+            write.attemptNanos = now();
+          }
+          return due;
+        });
+  }
+
+  /** An eviction still deletes ahead of later evictions, or a stream of them would never do so. */
+  Turn turn(KeyWrite write) {
+    return locked(
+        () -> {
+          KeyWrite latest = keys.get(write.key);
+          CompletableFuture<?> busy = busy(write.key);
+          if (latest == null) {
+            return new Turn.Skip(completedFuture(true));
+          }
+          if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
+            return new Turn.Skip(latest.attempt);
+          }
+          if (!busy.isDone()) {
+            return new Turn.Wait(busy);
+          }
+          sending.put(write.key, new CompletableFuture<>());
+          return new Turn.Go();
+        });
+  }
+
+  void sent(KeyWrite write) {
+    requireNonNull(locked(() -> sending.remove(write.key))).complete(true);
+  }
+
+  /** Completes when the background commands that are changing a key's value have ended. */
+  CompletableFuture<?> busy(KeyRange key) {
+    return locked(
+        () ->
+            CompletableFuture.allOf(
+                Stream.concat(
+                        Stream.ofNullable(sending.get(key)),
+                        clears.stream()
+                            .filter(clear -> clear.batch.test(key))
+                            .map(clear -> clear.batchEnded))
+                    .toArray(CompletableFuture[]::new)));
+  }
+
+  void succeeded(KeyWrite write) {
+    run(
+        () -> {
+          if (keys.remove(write.key, write)) {
+            if (write.isRepair) {
+              clears.stream()
+                  .filter(clear -> clear.sequence < write.sequence)
+                  .forEach(clear -> spare(clear, write.key));
+            }
+            dequeue(write.key, true);
+          }
+        });
+  }
+
+  /** Queues a write unless something else covers it. Returns false if the queue is full. */
+  boolean failed(KeyWrite write, @Nullable String digest, Throwable failure) {
+    return locked(
+        () -> {
+          if (keys.get(write.key) != write || write.failed) {
+            return true;
+          }
+          if (write.isRepair && !write.replacedAnother) {
+            keys.remove(write.key);
+            return true;
+          }
+          write.failed = true;
+          write.guardsReads = true;
+          write.digest = digest;
+          return (queue.contains(write.key) || queue.size() < capacity)
+              && enqueue(write.key, failure);
+        });
+  }
+
+  // ---------------------------------------------------------------- clears
+
+  /** Past its bound, the ledger does not follow a clear, which then runs as Spring's would. */
+  Clear add(KeyRange range, Deleter deleter, State state) {
+    return locked(
+        () -> {
+          Clear clear = new Clear(range, deleter, sequence++, state);
+          if (clears.size() < MAX_CLEARS) {
+            clears.add(clear);
+          }
+          return clear;
+        });
+  }
+
+  /** The background and failed puts that could land after a clear has passed their keys. */
+  List<KeyRange> putsWithin(Clear clear) {
+    return locked(
+        () ->
+            keys.values().stream()
+                .filter(write -> write.isPut && write.guardsReads && clear.matches(write.key))
+                .map(write -> write.key)
+                .toList());
+  }
+
+  @Nullable Clear queuedClear(KeyRange range) {
+    return locked(() -> last(range, State.QUEUED));
+  }
+
+  /** Starts another attempt at a queued clear. Returns false if one is running. */
+  boolean restart(Clear clear) {
+    return locked(
+        () -> {
+          boolean due = !clear.isRunning();
+          if (due) {
+            clear.attempt = new CompletableFuture<>();
+          }
+          return due;
+        });
+  }
+
+  private @Nullable Clear last(KeyRange range, State state) {
+    Clear found = null;
+    for (Clear clear : clears) {
+      found = clear.state == state && clear.range.equals(range) ? clear : found;
+    }
+    return found;
+  }
+
+  /** Starts deleting those of some keys that have not been written since. */
+  List<KeyRange> beginBatch(Clear clear, List<KeyRange> found) {
+    return locked(
+        () -> {
+          boolean givenUp = clear.state == State.DROPPED;
+          List<KeyRange> due =
+              found.stream().filter(key -> !givenUp && !clear.spared.contains(key)).toList();
+          clear.batch = new HashSet<>(due)::contains;
+          clear.batchEnded = new CompletableFuture<>();
+          return due;
+        });
+  }
+
+  /**
+   * Starts deleting all keys, for a deleter that can spare none. False if that would lose a put.
+   */
+  boolean beginWhole(Clear clear) {
+    return locked(
+        () -> {
+          if (clear.hasLaterPut) {
+            giveUp(clear);
+            return false;
+          }
+          clear.batch = clear::matches;
+          clear.batchEnded = new CompletableFuture<>();
+          return true;
+        });
+  }
+
+  void endBatch(Clear clear) {
+    locked(
+            () -> {
+              clear.batch = key -> false;
+              return clear.batchEnded;
+            })
+        .complete(true);
+  }
+
+  private void giveUp(Clear clear) {
+    clear.state = State.DROPPED;
+    if (last(clear.range, State.QUEUED) == null) {
+      dequeue(clear.range, false);
+    }
+    cache.events().invalidationOverflow(shown(clear.range), false);
+  }
+
+  void succeeded(Clear clear) {
+    run(
+        () -> {
+          if (clear.state == State.DROPPED) {
+            return;
+          }
+          clears.remove(clear);
+          removeCoveredBy(clear);
+          if (last(clear.range, State.QUEUED) == null) {
+            dequeue(clear.range, true);
+          }
+          if (clears.stream().noneMatch(other -> other.state == State.DROPPED)) {
+            cache.events().droppedKeysCleared();
+          }
+        });
+  }
+
+  private void removeCoveredBy(Clear clear) {
+    clears.removeIf(
+        other ->
+            other.range.equals(clear.range)
+                && other.sequence < clear.sequence
+                && !other.isRunning());
+  }
+
+  /** Queues a clear. Returns false if there is no room for it. */
+  boolean failed(Clear clear, Throwable failure) {
+    return locked(
+        () -> {
+          if (clear.state == State.QUEUED || clear.state == State.DROPPED) {
+            return true;
+          }
+          Clear other = last(clear.range, State.QUEUED);
+          if (other != null && other.sequence > clear.sequence) {
+            clears.remove(clear);
+            return true;
+          }
+          if (!clears.contains(clear) || !enqueue(clear.range, failure)) {
+            return false;
+          }
+          clear.state = State.QUEUED;
+          removeCoveredBy(clear);
+          return true;
+        });
+  }
+
+  // ---------------------------------------------------------------- the queue
+
+  private boolean enqueue(KeyRange range, Throwable failure) {
+    if (!queue.add(range, () -> replay.apply(range))) {
+      return false;
+    }
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    // Only the type, because a message may hold a key.
+    cache
+        .events()
+        .invalidationQueued(
+            shown(range),
+            "a write failed with "
+                + root.getClass().getName()
+                + " and will be replayed as an eviction");
+    return true;
+  }
+
+  private void dequeue(KeyRange range, boolean replayed) {
+    if (queue.contains(range)) {
+      queue.supersede(range).run();
+      if (replayed) {
+        cache.events().invalidationReplayed(shown(range));
+      }
+      if (queue.isEmpty()) {
+        cache.events().replayQueueEmpty();
+      }
+    }
+  }
+
+  /**
+   * Replaces a write for which the queue has no room by a clear of its cache. Where that might
+   * delete other data, only this process distrusts the range. Returns whether a clear is queued.
+   */
+  boolean overflow(
+      KeyRange range, Deleter deleter, Deleter.@Nullable Scope scope, Runnable forget) {
+    return locked(
+        () -> {
+          boolean cleared =
+              scope != null && scope.exclusive() && queueClear(scope.range(), deleter);
+          if (!cleared) {
+            drop(
+                range,
+                scope == null || clears.size() >= MAX_CLEARS ? KeyRange.ALL : scope.range(),
+                deleter);
+          }
+          forget.run();
+          cache.events().invalidationOverflow(shown(range), cleared);
+          return cleared;
+        });
+  }
+
+  private boolean queueClear(KeyRange range, Deleter deleter) {
+    Clear clear = add(range, deleter, State.QUEUED);
+    clear.attempt.complete(false);
+    if (clears.contains(clear) && queue.add(range, () -> replay.apply(range))) {
+      removeCoveredBy(clear);
+      return true;
+    }
+    clears.remove(clear);
+    return false;
+  }
+
+  private void drop(KeyRange range, KeyRange scope, Deleter deleter) {
+    Clear dropped = last(scope, State.DROPPED);
+    if (dropped == null) {
+      dropped = new Clear(scope, deleter, sequence++, State.DROPPED);
+      dropped.only = new BitSet();
+      dropped.attempt.complete(false);
+      clears.add(dropped);
+    }
+    dropped.include(range);
+  }
+
+  void forget(KeyWrite write) {
+    keys.remove(write.key, write);
+  }
+
+  void forget(Clear clear) {
+    clears.remove(clear);
+  }
+
+  StoreKey shown(KeyRange range) {
+    return StoreKey.of(cache.space().prefix(), range.bytes());
+  }
+
+  private long now() {
+    return cache.engine().env().nanoTime();
+  }
+}

@@ -1,0 +1,363 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.adopt.Clear.State;
+import dev.paddock.internal.adopt.Ledger.Turn;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.load.CacheParts;
+import dev.paddock.internal.load.FlightTable;
+import dev.paddock.internal.load.GrantedLoad;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends and replays the writes of one adopted cache. {@link Ledger} holds their state.
+ *
+ * <p>An eviction takes two steps. It first revokes the lease, so that every earlier load either has
+ * its fill refused or its value deleted. Nobody waits for that step, which is where a stalled store
+ * holds it up. Only the second step can remove a value: it is skipped if a put has begun since, and
+ * otherwise later writes wait for it.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // No stage here fails unobserved.
+final class OrderedWrites implements Writes {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final CompletableFuture<Boolean> DONE = completedFuture(true);
+
+  private final CacheParts<?, ?> cache;
+  private final Executor executor;
+  private final Ledger ledger;
+  private final Fences fences;
+
+  OrderedWrites(CacheParts<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
+    this.cache = cache;
+    this.executor = executor;
+    this.ledger = new Ledger(cache, this::replay);
+    this.fences = new Fences(cache, flights, ledger);
+  }
+
+  // ---------------------------------------------------------------- writes by the caller
+
+  @Override
+  public Write begin(Change change) {
+    return change.range().isPattern() ? new CallersClear(change) : new CallersWrite(change);
+  }
+
+  private final class CallersWrite implements Write {
+    private final Change change;
+    private final KeyWrite write;
+
+    CallersWrite(Change change) {
+      this.change = change;
+      this.write = ledger.add(change.range(), change.deleter(), change.value() != null, false);
+    }
+
+    @Override
+    public CompletableFuture<?> revoke() {
+      return fences.revoke(change);
+    }
+
+    @Override
+    public CompletableFuture<?> turn() {
+      return new Attempt(cache.engine(), ledger.busy(write.key)).settled();
+    }
+
+    @Override
+    public void succeeded() {
+      ended(write, null, null);
+    }
+
+    @Override
+    public boolean failed(Throwable failure) {
+      return ended(write, change.value(), failure);
+    }
+  }
+
+  private final class CallersClear implements Write {
+    private final Change change;
+    private final Clear clear;
+    private final CompletableFuture<?> earlierPuts;
+
+    CallersClear(Change change) {
+      this.change = change;
+      List<Runnable> steps = new ArrayList<>();
+      List<CompletableFuture<?>> evictions = new ArrayList<>();
+      this.clear = register(change, State.CALLING, steps, evictions);
+      this.earlierPuts = CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
+      steps.forEach(Runnable::run);
+    }
+
+    @Override
+    public CompletableFuture<?> revoke() {
+      return fences.revoke(change, clear);
+    }
+
+    @Override
+    public CompletableFuture<?> turn() {
+      return new Attempt(cache.engine(), earlierPuts).settled();
+    }
+
+    @Override
+    public void succeeded() {
+      ended(clear, null);
+    }
+
+    @Override
+    public boolean failed(Throwable failure) {
+      return ended(clear, failure);
+    }
+  }
+
+  // ---------------------------------------------------------------- writes in the background
+
+  @Override
+  public void put(Change change, Supplier<CompletionStage<?>> send) {
+    start(ledger.add(change.range(), change.deleter(), true, true), change, send);
+  }
+
+  @Override
+  public void evict(Change change) {
+    if (!change.range().isPattern()) {
+      startEviction(ledger.add(change.range(), change.deleter(), false, true), change.own());
+      return;
+    }
+    List<Runnable> steps = new ArrayList<>();
+    Clear clear = register(change, State.BACKGROUND, steps, new ArrayList<>());
+    steps.forEach(Runnable::run);
+    sweep(clear, fences.revokeAll(clear));
+  }
+
+  /**
+   * Records a clear, and with it an eviction of each key that the sweep would get wrong: one whose
+   * put may land after it, and in the background one whose own load must fill after it.
+   */
+  private Clear register(
+      Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
+    return ledger.locked(
+        () -> {
+          Clear clear = ledger.add(change.range(), change.deleter(), state);
+          Set<KeyRange> keys = new LinkedHashSet<>(ledger.putsWithin(clear));
+          if (state == State.BACKGROUND) {
+            keys.addAll(fences.ownKeys(change, clear));
+          }
+          for (KeyRange key : keys) {
+            KeyWrite write = ledger.add(key, change.deleter(), false, true);
+            evictions.add(write.attempt);
+            steps.add(() -> startEviction(write, change.own()));
+          }
+          return clear;
+        });
+  }
+
+  private void startEviction(KeyWrite write, List<Grant> own) {
+    start(
+        write,
+        new Change(write.key, null, write.deleter, own),
+        () -> write.deleter.delete(write.key.bytes(), write.digest));
+  }
+
+  private void start(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
+    GrantedLoad<?, ?> own = fences.own(change, write.key);
+    if (own != null) {
+      own.fillAfter(write.attempt);
+    }
+    CompletableFuture<?> revoked = fences.revoke(change);
+    // A put may have to connect, which a thread of the store must not do.
+    Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
+    revoked.whenCompleteAsync(
+        (ignored, failure) -> {
+          if (failure == null) {
+            send(write, change.value(), command);
+          } else {
+            ended(write, change.value(), failure);
+          }
+        },
+        next);
+  }
+
+  private void send(KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
+    Turn turn = ledger.turn(write);
+    if (turn instanceof Turn.Skip skip) {
+      skip.outcome().thenAccept(write.attempt::complete);
+    } else if (turn instanceof Turn.Wait wait) {
+      wait.busy().thenRunAsync(() -> send(write, value, command), executor);
+    } else {
+      Attempt.call(command)
+          .whenComplete(
+              (ignored, failure) -> {
+                ledger.sent(write);
+                ended(write, value, failure);
+              });
+    }
+  }
+
+  /** Returns whether a write that failed will be replayed. */
+  private boolean ended(KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
+    boolean queued = false;
+    if (failure == null) {
+      ledger.succeeded(write);
+    } else {
+      queued =
+          ledger.failed(write, value == null ? null : RawValues.digest(value), failure)
+              || overflow(write.key, write.deleter, () -> ledger.forget(write));
+    }
+    write.attempt.complete(failure == null);
+    return queued;
+  }
+
+  private void sweep(Clear clear, CompletableFuture<?> revoked) {
+    Deleter.Sweep sweep =
+        new Deleter.Sweep() {
+          @Override
+          public List<byte[]> beginBatch(List<byte[]> found) {
+            return ledger.beginBatch(clear, found.stream().map(KeyRange::key).toList()).stream()
+                .map(KeyRange::bytes)
+                .toList();
+          }
+
+          @Override
+          public void endBatch() {
+            ledger.endBatch(clear);
+          }
+        };
+    revoked
+        .thenCompose(
+            ignored ->
+                clear.deleter.isDirect() || ledger.beginWhole(clear)
+                    ? Attempt.call(() -> clear.deleter.deleteAll(clear.range.bytes(), sweep))
+                        .thenApply(deleted -> true)
+                    : DONE)
+        .whenComplete(
+            (ignored, failure) -> {
+              sweep.endBatch();
+              ended(clear, failure);
+            });
+  }
+
+  private boolean ended(Clear clear, @Nullable Throwable failure) {
+    boolean queued = false;
+    if (failure == null) {
+      ledger.succeeded(clear);
+    } else {
+      queued =
+          ledger.failed(clear, failure)
+              || overflow(clear.range, clear.deleter, () -> ledger.forget(clear));
+    }
+    clear.attempt.complete(failure == null);
+    return queued;
+  }
+
+  private boolean overflow(KeyRange range, Deleter deleter, Runnable forget) {
+    return !cache.engine().isClosed()
+        && ledger.overflow(range, deleter, deleter.scopeOf(range), forget);
+  }
+
+  @Override
+  public Pending fence(Change change) {
+    return fences.fence(change);
+  }
+
+  // ---------------------------------------------------------------- reads and replay
+
+  @Override
+  public boolean isIdle() {
+    return ledger.isEmpty() && fences.isEmpty();
+  }
+
+  @Override
+  public @Nullable Pending pending(byte[] bytes) {
+    if (isIdle()) {
+      return null;
+    }
+    KeyRange key = KeyRange.key(bytes);
+    Attempt fence = fences.pending(key);
+    KeyWrite repair = ledger.repair(key);
+    if (repair != null) {
+      startEviction(repair, List.of());
+    }
+    KeyWrite write = repair != null ? repair : ledger.latest(key);
+    if (write == null || !ledger.locked(() -> write.guardsReads)) {
+      return fence;
+    }
+    Attempt attempt = retry(write);
+    return fence == null ? attempt : attempt.and(fence);
+  }
+
+  /** Returns a write's attempt, after starting another if the last one failed. */
+  private Attempt retry(KeyWrite write) {
+    if (ledger.restart(write)) {
+      startEviction(write, List.of());
+    }
+    // A reader that outwaits a slow put gets what the store has, as it would without Paddock.
+    return ledger.locked(
+        () ->
+            new Attempt(
+                cache.engine(), write.attempt, write.attemptNanos, write.isPut && !write.failed));
+  }
+
+  private CompletionStage<?> replay(KeyRange range) {
+    CompletableFuture<?> attempt;
+    if (range.isPattern()) {
+      attempt = replayClear(range);
+    } else {
+      KeyWrite write = ledger.latest(range);
+      attempt = write == null ? DONE : retry(write).outcome();
+    }
+    // The ledger dequeues what succeeds. Whatever is still there has to be tried again.
+    return attempt.thenCompose(
+        ignored ->
+            (range.isPattern() ? ledger.queuedClear(range) : ledger.latest(range)) == null
+                ? DONE
+                : CompletableFuture.failedFuture(new CancellationException()));
+  }
+
+  private CompletableFuture<?> replayClear(KeyRange range) {
+    Clear clear = ledger.queuedClear(range);
+    if (clear == null) {
+      return DONE;
+    }
+    if (ledger.restart(clear)) {
+      sweep(clear, fences.revokeAll(clear));
+    }
+    return clear.attempt;
+  }
+
+  int queued() {
+    return ledger.queue.size();
+  }
+
+  /** Replays the queue, and once more after the writes in progress, which may add to it. */
+  CompletableFuture<?> drain() {
+    return CompletableFuture.allOf(ledger.queue.flush(), ledger.attempts())
+        .thenCompose(ended -> ledger.queue.flush());
+  }
+
+  void close() {
+    int lost = ledger.queue.close();
+    if (lost > 0) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "Cache "
+              + cache.config().name()
+              + " closed with "
+              + lost
+              + " evictions not replayed. Old values may be served until they expire.");
+    }
+  }
+}

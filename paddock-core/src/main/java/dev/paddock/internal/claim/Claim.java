@@ -1,0 +1,33 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One caller's request to load a key. Its futures complete inside the engine, so their dependents
+ * must be quick or move to {@link Coordinator#executor()}.
+ */
+public interface Claim {
+  /** What a caller gets. */
+  sealed interface Answer permits Grant, Value, Unstored {}
+
+  /** The bytes that another caller has stored. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  record Value(byte[] bytes) implements Answer {}
+
+  /** Another load in this process ended with {@link Grant#skip}. */
+  record Unstored(@Nullable Object note) implements Answer {}
+
+  /**
+   * Fails with the exception that {@code Cache.get} would throw. Cancelling it withdraws the claim,
+   * unless it has been answered.
+   */
+  CompletableFuture<Answer> answer();
+
+  /** Completes when the caller starts to wait for another load or for a permit. */
+  CompletableFuture<?> waiting();
+}

@@ -1,0 +1,47 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import dev.paddock.Cache;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Coordinates the loads of a cache whose values the application reads and writes itself. After a
+ * miss, a caller claims the key, and gets either another caller's bytes or a {@link Grant}. No
+ * method blocks.
+ */
+public interface Coordinator {
+  /** A cache that has a coordinator. All caches of the engine do. */
+  interface Source {
+    Coordinator coordinator();
+  }
+
+  static Coordinator of(Cache<?, ?> cache) {
+    return ((Source) cache).coordinator();
+  }
+
+  /**
+   * Claims a key that the caller did not find. The cache must use {@link RawValues}.
+   *
+   * @param blocking whether the caller's thread waits for the answer and then runs the load
+   * @param unreadable stored bytes that the caller could not decode, which a fill may replace
+   * @param maxWait if not null, replaces the cache's {@code maxWait} and always ends in a failure
+   */
+  Claim claim(
+      byte[] key, boolean blocking, byte @Nullable [] unreadable, @Nullable Duration maxWait);
+
+  /** Queues for the load limit, for a load that is neither shared nor stored. */
+  Claim acquirePermit(boolean blocking);
+
+  /** Reports one of the application's own reads to listeners and meters. */
+  void onRead(byte[] key, boolean hit);
+
+  Writes writes();
+
+  /** Runs what must not run on a thread of the store. After closing, it uses the calling thread. */
+  Executor executor();
+}

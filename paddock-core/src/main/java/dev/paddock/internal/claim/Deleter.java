@@ -1,0 +1,58 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes lease records and values on the route that the application's own writes take. No method
+ * blocks, and every stage completes. A revocation fails only if the store is unreachable, because
+ * an ACL that forbids lease records must not keep a value from being deleted.
+ */
+public interface Deleter {
+  /** Keeps a clear from deleting keys that this process wrote after it. */
+  interface Sweep {
+    /** Returns the keys to delete. Later writes to them wait until {@link #endBatch}. */
+    List<byte[]> beginBatch(List<byte[]> found);
+
+    void endBatch();
+  }
+
+  /**
+   * The pattern of a whole cache.
+   *
+   * @param exclusive whether it is known to match nothing but that cache's keys
+   */
+  record Scope(KeyRange range, boolean exclusive) {}
+
+  /**
+   * Whether the engine's keys hold the values themselves. If not, a put fences no load by itself,
+   * and {@link #deleteAll} ignores its sweep.
+   */
+  boolean isDirect();
+
+  /**
+   * Deletes a key's lease record.
+   *
+   * @param owner if not null, the record stays if it has granted no load but this owner's
+   * @param replaces the digest of a value that the owner's fill may then replace, or null
+   */
+  CompletionStage<?> revoke(byte[] key, @Nullable String owner, @Nullable String replaces);
+
+  /** Deletes the lease records of the keys that match and are not spared. */
+  CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
+
+  /** Deletes a value, unless it has the given {@link RawValues#digest digest}. */
+  CompletionStage<?> delete(byte[] key, @Nullable String keep);
+
+  /** Deletes the values that match, one batch at a time. */
+  CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep);
+
+  /** Returns the cache around a range, or null if it has no known prefix. */
+  @Nullable Scope scopeOf(KeyRange range);
+}

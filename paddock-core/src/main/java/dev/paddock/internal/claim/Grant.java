@@ -1,0 +1,55 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The right to load a key. The first call of {@link #fill}, {@link #skip} or {@link #fail} ends it.
+ * Their futures complete inside the engine, once no new claim can join this load, and never fail.
+ */
+public non-sealed interface Grant extends Claim.Answer {
+  /** What became of a value. */
+  enum Fill {
+    /** It is stored, or a later load's value is. */
+    STORED,
+    /** The key was evicted or written during the load. */
+    REFUSED,
+    /** The load had a lease, but the store failed or is full. */
+    FAILED,
+    /** The store gave no lease because it failed or is full. The caller may write the value. */
+    UNPROTECTED,
+    /** The load ran beside the lease holder's, or stored nothing by choice. */
+    SKIPPED
+  }
+
+  /** Whether a fill may still be stored, as far as this process knows. */
+  boolean isStorable();
+
+  /** Loads that start in this scope count as nested, and share this load's permit. */
+  Executor scope();
+
+  /**
+   * Stores the value unless something newer has happened, and answers the waiters with it.
+   *
+   * @param timeToLive null, zero or negative for no expiry
+   */
+  CompletableFuture<Fill> fill(byte[] bytes, @Nullable Duration timeToLive);
+
+  /** Stores nothing, and passes a note to the waiters in this process. */
+  CompletableFuture<?> skip(@Nullable Object note);
+
+  /** Stores nothing, and fails the waiters in this process with this cause. */
+  CompletableFuture<?> fail(Throwable failure);
+
+  /**
+   * Says that the value is loaded, but may not be stored yet. The permit is returned now. After the
+   * delay others may load, and a later fill counts only if none of them has stored.
+   */
+  void defer(Duration delay);
+}

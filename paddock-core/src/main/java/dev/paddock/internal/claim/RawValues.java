@@ -1,0 +1,102 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheBuilder;
+import dev.paddock.Codec;
+import dev.paddock.KeyFormat;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes an application's Redis keys and serialized values through the engine unchanged. Inside the
+ * process, a value travels as a payload: a marker, its TTL in milliseconds, and its bytes.
+ */
+public final class RawValues implements Codec<Object>, KeyFormat<Object> {
+  public static final RawValues INSTANCE = new RawValues();
+
+  private static final int MARKER = 0x50444b41;
+  private static final int PREFIX = Integer.BYTES + Long.BYTES;
+
+  /** In milliseconds, it fits the 16 digits of a script argument. */
+  private static final Duration LONGEST = Duration.ofSeconds(1_000_000_000_000L);
+
+  private RawValues() {}
+
+  /** Builds a cache of raw values, with the features switched off that need a header. */
+  public static Cache<Object, Object> build(CacheBuilder<Object, Object> builder) {
+    return builder
+        .keyFormat(INSTANCE)
+        .negativeTimeToLive(Duration.ZERO)
+        .outageTimeToLive(Duration.ZERO)
+        .maxValueBytes(Integer.MAX_VALUE)
+        .build();
+  }
+
+  /** A TTL that is null, zero or negative means no expiry. */
+  public static byte[] payload(byte[] bytes, @Nullable Duration timeToLive) {
+    if (timeToLive == null || timeToLive.isZero() || timeToLive.isNegative()) {
+      return wrap(bytes, 0, 0);
+    }
+    Duration bounded = timeToLive.compareTo(LONGEST) > 0 ? LONGEST : timeToLive;
+    return wrap(bytes, 0, Math.max(1, bounded.toMillis()));
+  }
+
+  public static byte[] wrap(byte[] bytes, int from, long ttlMillis) {
+    int length = bytes.length - from;
+    return ByteBuffer.allocate(PREFIX + length)
+        .putInt(MARKER)
+        .putLong(ttlMillis)
+        .put(bytes, from, length)
+        .array();
+  }
+
+  public static byte[] bytes(byte[] payload) {
+    if (payload.length < PREFIX || ByteBuffer.wrap(payload).getInt() != MARKER) {
+      throw new IllegalArgumentException(
+          "the codec of an adopted cache must encode with AdoptedForm.payload");
+    }
+    return Arrays.copyOfRange(payload, PREFIX, payload.length);
+  }
+
+  public static long ttlMillis(byte[] payload) {
+    return ByteBuffer.wrap(payload).getLong(Integer.BYTES);
+  }
+
+  /** The SHA-1 of a value in hexadecimal, by which scripts recognize it. */
+  public static String digest(byte[] bytes) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bytes));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has SHA-1", e);
+    }
+  }
+
+  @Override
+  public byte[] encode(Object payload) {
+    return (byte[]) payload;
+  }
+
+  @Override
+  public Object decode(byte[] payload) {
+    return payload;
+  }
+
+  @Override
+  public byte[] format(Object key) {
+    return (byte[]) key;
+  }
+
+  @Override
+  public int maxBytes() {
+    return Integer.MAX_VALUE;
+  }
+}

@@ -1,0 +1,9 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/** What Paddock's own integrations use to run the engine over an application's keys and values. */
+@NullMarked
+package dev.paddock.internal.claim;
+
+import org.jspecify.annotations.NullMarked;

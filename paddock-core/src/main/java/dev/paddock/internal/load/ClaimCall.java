@@ -1,0 +1,105 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.CallOptions;
+import dev.paddock.LoadContext;
+import dev.paddock.Loader;
+import dev.paddock.Lookup;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.spi.StoreKey;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The call behind a {@link Claim}. It runs no user code, so its steps run where they arise, and it
+ * needs no thread of its own.
+ */
+public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
+  /** Takes a loader's place: it hands the run to the caller, who ends it through its grant. */
+  record Claimant<K, V>(CompletableFuture<Answer> answer, boolean blocking)
+      implements Loader<K, V> {
+    @Override
+    public @Nullable V load(K key, LoadContext<K, V> context) {
+      LoadRun<K, V> run = (LoadRun<K, V>) context;
+      if (!answer.complete(new GrantedLoad<>(run))) {
+        run.giveUp();
+      }
+      return null;
+    }
+  }
+
+  private final Claimant<K, V> claimant;
+  private final CompletableFuture<Boolean> waiting = new CompletableFuture<>();
+
+  public static <K, V> ClaimCall<K, V> of(
+      K key, StoreKey storeKey, CallOptions<K, V> options, long startNanos, boolean blocking) {
+    return new ClaimCall<>(
+        key, storeKey, new Claimant<>(new CompletableFuture<>(), blocking), options, startNanos);
+  }
+
+  private ClaimCall(
+      K key,
+      StoreKey storeKey,
+      Claimant<K, V> claimant,
+      CallOptions<K, V> options,
+      long startNanos) {
+    super(key, storeKey, claimant, options, startNanos, false);
+    this.claimant = claimant;
+  }
+
+  @Override
+  public CompletableFuture<Answer> answer() {
+    return claimant.answer;
+  }
+
+  @Override
+  public void answer(Lookup<V> result) {
+    Object value = result.value();
+    answer()
+        .complete(
+            value instanceof byte[] payload
+                ? new Value(RawValues.bytes(payload))
+                : new Unstored(value));
+  }
+
+  @Override
+  public CompletableFuture<?> waiting() {
+    return waiting;
+  }
+
+  @Override
+  public void waits() {
+    waiting.complete(true);
+  }
+
+  @Override
+  public boolean execute(Step step) {
+    if (answer().isDone()) {
+      return false;
+    }
+    step.run();
+    return true;
+  }
+
+  @Override
+  public void fail(Throwable failure) {
+    answer().completeExceptionally(failure);
+  }
+
+  @Override
+  public void loadDone() {}
+
+  @Override
+  public boolean isGone() {
+    return answer().isDone();
+  }
+
+  @Override
+  public boolean blocks() {
+    return claimant.blocking;
+  }
+}

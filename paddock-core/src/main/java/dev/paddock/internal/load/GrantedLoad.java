@@ -1,0 +1,120 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.spi.FillOutcome;
+import dev.paddock.spi.StoreKey;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** A run whose caller loads outside the engine. */
+public final class GrantedLoad<K, V> implements Grant {
+  private final LoadRun<K, V> run;
+  private final LoadAttempt<K, V> attempt;
+  private final Executor scope = LoadStack.currentScope();
+  private final AtomicBoolean ended = new AtomicBoolean();
+  private final AtomicReference<CompletableFuture<?>> ownWrites =
+      new AtomicReference<>(completedFuture(true));
+
+  GrantedLoad(LoadRun<K, V> run) {
+    this.run = run;
+    this.attempt = requireNonNull(run.attempt);
+  }
+
+  public StoreKey key() {
+    return run.storeKey();
+  }
+
+  /** Whether this is a load of the given cache that has not ended. */
+  public boolean isOpenIn(CacheParts<?, ?> cache) {
+    return attempt.belongsTo(cache) && !ended.get();
+  }
+
+  /** Whether this process has left the key alone since the load began. */
+  public boolean isCurrent() {
+    return attempt.isCurrent();
+  }
+
+  /** The owner of its lease, or null if it has none. */
+  public @Nullable String owner() {
+    return attempt.owner();
+  }
+
+  /** Holds the fill back until a write that the load itself has made ends. */
+  public void fillAfter(CompletableFuture<?> write) {
+    ownWrites.updateAndGet(before -> CompletableFuture.allOf(before, write));
+  }
+
+  @Override
+  public boolean isStorable() {
+    return attempt.isCurrent() && (attempt.storable || attempt.storeFailed);
+  }
+
+  @Override
+  public Executor scope() {
+    return scope;
+  }
+
+  @Override
+  public CompletableFuture<Fill> fill(byte[] bytes, @Nullable Duration timeToLive) {
+    if (!ended.compareAndSet(false, true)) {
+      return completedFuture(Fill.SKIPPED);
+    }
+    V payload = cast(RawValues.payload(bytes, timeToLive));
+    return requireNonNull(ownWrites.get())
+        .thenCompose(
+            written -> {
+              run.endGranted(payload, null);
+              return attempt.settled.thenApply(this::describe);
+            });
+  }
+
+  private Fill describe(@Nullable FillOutcome outcome) {
+    if (FillWriter.isProof(outcome)) {
+      return Fill.STORED;
+    }
+    if (outcome == FillOutcome.INVALIDATED || !attempt.isCurrent()) {
+      return Fill.REFUSED;
+    }
+    return attempt.storable ? Fill.FAILED : attempt.storeFailed ? Fill.UNPROTECTED : Fill.SKIPPED;
+  }
+
+  @Override
+  public CompletableFuture<?> skip(@Nullable Object note) {
+    if (ended.compareAndSet(false, true)) {
+      run.skipCaching();
+      run.endGranted(note == null ? null : cast(note), null);
+    }
+    return attempt.settled;
+  }
+
+  @Override
+  public CompletableFuture<?> fail(Throwable failure) {
+    if (ended.compareAndSet(false, true)) {
+      run.endGranted(null, failure);
+    }
+    return attempt.settled;
+  }
+
+  @Override
+  public void defer(Duration delay) {
+    run.releasePermit();
+    attempt.flight.standAsideAfter(attempt, delay.toNanos());
+  }
+
+  @SuppressWarnings("unchecked") // Only caches of plain objects share the results of claims.
+  private V cast(Object value) {
+    return (V) value;
+  }
+}

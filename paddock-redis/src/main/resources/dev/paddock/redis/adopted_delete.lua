@@ -1,0 +1,13 @@
+-- ADOPTED_DELETE: replays a put whose outcome is unknown.
+--
+-- KEYS       1 V
+-- ARGV       1 the SHA-1 of the value that was put
+-- Reply      KEPT or DELETED
+-- Invariant  Afterwards V holds that value or none. Never refused under OOM.
+
+local found = redis.pcall('GET', KEYS[1])
+if type(found) == 'string' and redis.sha1hex(found) == ARGV[1] then
+  return 'KEPT'
+end
+redis.call('DEL', KEYS[1])
+return 'DELETED'

@@ -1,0 +1,17 @@
+-- ADOPTED_REVOKE: fences every load of a key but the one that is changing the key itself.
+--
+-- KEYS       1 L
+-- ARGV       1 that load's owner, 2 the SHA-1 of the value that it is putting, or empty
+-- Reply      KEPT or DELETED
+-- Invariant  L stays only if its epoch has had no grant but the owner's.
+
+local text = redis.pcall('GET', KEYS[1])
+if type(text) == 'string' and string.sub(text, 1, 32) == ARGV[1]
+  and string.sub(text, 51, 60) == '0000000001' then
+  if ARGV[2] ~= '' then
+    redis.call('SETRANGE', KEYS[1], '146', ' ' .. ARGV[2] .. ' 0000000000')
+  end
+  return 'KEPT'
+end
+redis.call('DEL', KEYS[1])
+return 'DELETED'
