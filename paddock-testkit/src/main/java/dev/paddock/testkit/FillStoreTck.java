@@ -673,7 +673,7 @@ public abstract class FillStoreTck {
   @Test
   public final void fill_afterItsRelease_isStoredLateWithoutANewerOwner() {
     AcquireReply lease = grant("a");
-    assertThat(release("a", 0)).isTrue();
+    assertThat(await(store.releaseEarly(key, owner("a"), GRACE))).isTrue();
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
     assertThat(found().payload()).hasSize(9);
   }
@@ -926,7 +926,7 @@ public abstract class FillStoreTck {
   @Test
   public final void extend_releasedLease_isLost() {
     AcquireReply lease = grant("a");
-    release("a", 0);
+    await(store.releaseEarly(key, owner("a"), GRACE));
     assertThat(extend("a", lease, LONG, GRACE)).isEqualTo(ExtendOutcome.LOST);
     assertThat(acquire(ask("b")).status()).isEqualTo(Status.GRANTED);
   }
@@ -966,12 +966,46 @@ public abstract class FillStoreTck {
   @Test
   public final void release_ownLease_isFreeAtOnceWithEpochAndSeqKept() {
     AcquireReply first = grant("a");
+    assertThat(acquire(ask("b")).status()).isEqualTo(Status.WAIT);
     assertThat(release("a", 0)).isTrue();
     assertThat(leaseTtl()).isBetween(GRACE - LONG, GRACE);
     AcquireReply second = acquire(ask("b").epoch(99));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
     assertThat(second.seq()).isEqualTo(first.seq() + 1);
+  }
+
+  @Test
+  public final void release_firstGrantWithoutAWaiter_isFreeAtOnce() {
+    AcquireReply lease = grant("a");
+    assertThat(release("a", 0)).isTrue();
+    // A store may keep the record or delete it.
+    assertThat(extend("a", lease, LONG, GRACE)).isIn(ExtendOutcome.LOST, ExtendOutcome.INVALIDATED);
+    assertThat(acquire(ask("b")).status()).isEqualTo(Status.GRANTED);
+  }
+
+  @Test
+  public final void release_secondGrant_letsTheFirstLoadFill() {
+    AcquireReply first = grant("a", SHORT, GRACE);
+    harness.passTime(MORE_THAN_SHORT);
+    grant("b");
+    assertThat(release("b", 0)).isTrue();
+    assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
+  }
+
+  @Test
+  public final void release_besideADegradedLoad_letsThatLoadFill() {
+    grant("a");
+    AcquireReply degraded = acquire(ask("b").degraded());
+    assertThat(release("a", 0)).isTrue();
+    assertThat(fill("b", entry(degraded, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
+  }
+
+  @Test
+  public final void releaseEarly_leaseOfAnother_isLeftAlone() {
+    grant("a");
+    assertThat(await(store.releaseEarly(key, owner("b"), GRACE))).isFalse();
+    assertThat(leaseOwner()).isEqualTo(owner("a"));
   }
 
   @Test

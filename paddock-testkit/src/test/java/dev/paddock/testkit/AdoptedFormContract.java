@@ -213,6 +213,37 @@ abstract class AdoptedFormContract {
     assertThat(redis.command("GET", NAME)).isNull();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "1"})
+  void release_firstGrantWithoutAWaiter_leavesNoKey(String maxmemory) {
+    Load load = acquire();
+    redis.command("CONFIG", "SET", "maxmemory", maxmemory);
+
+    assertThat(harness.await(store.release(KEY, load.owner, 0, HOUR))).isTrue();
+
+    assertThat(redis.snapshot()).isEmpty();
+    assertThat(fill(load, "late")).isEqualTo(INVALIDATED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"waiter", "cool-down", "second grant"})
+  void release_recordThatOthersNeed_staysEvenOutOfMemory(String reason) {
+    Load load = acquire();
+    if (reason.equals("waiter")) {
+      acquire();
+    } else if (reason.equals("second grant")) {
+      released(load);
+      load = acquire();
+    }
+    redis.command("CONFIG", "SET", "maxmemory", "1");
+
+    long coolDown = reason.equals("cool-down") ? HOUR : 0;
+    assertThat(harness.await(store.release(KEY, load.owner, coolDown, HOUR))).isTrue();
+
+    assertThat(redis.text("GET", AdoptedForm.leaseKey(bytes(NAME))))
+        .startsWith("-".repeat(32) + " %016x".formatted(load.reply.epoch()));
+  }
+
   @Test
   void entryOfAMisconfiguredCache_isRejected() {
     StoredEntry plain =
@@ -241,7 +272,7 @@ abstract class AdoptedFormContract {
   }
 
   private Load released(Load load) {
-    assertThat(harness.await(store.release(load.key, load.owner, 0, HOUR))).isTrue();
+    assertThat(harness.await(store.releaseEarly(load.key, load.owner, HOUR))).isTrue();
     return load;
   }
 

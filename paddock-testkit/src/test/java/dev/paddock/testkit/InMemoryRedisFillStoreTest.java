@@ -49,6 +49,17 @@ final class InMemoryRedisFillStoreTest extends FillStoreTck {
     store.close();
   }
 
+  @Test
+  void release_firstGrantWithoutAWaiter_leavesNoKey() {
+    InMemoryHarness harness = new InMemoryHarness(4);
+    FillStore store = harness.open(harness.environment());
+    StoreKey key = StoreKey.of("pdk-test:c:k");
+    harness.await(store.acquire(request(key, "a", 10_000)));
+    assertThat(harness.await(store.release(key, "a".repeat(32), 0, 600_000))).isTrue();
+    assertThat(harness.console().snapshot()).isEmpty();
+    store.close();
+  }
+
   private static AcquireRequest request(StoreKey key, String owner, long leaseMillis) {
     return new AcquireRequest(
         key,

@@ -102,6 +102,11 @@ final class OperationSequence {
       }
       case 11 -> {
         long coolDown = pause();
+        if (coolDown == 0 && random.nextBoolean()) {
+          both(
+              "releaseEarly " + key + " " + owner.charAt(0),
+              store -> store.releaseEarly(key, owner, GRACE));
+        }
         both(
             "release " + key + " " + owner.charAt(0) + " " + coolDown,
             store -> store.release(key, owner, coolDown, GRACE));

@@ -23,6 +23,8 @@ final class FillRules {
   private static final int SEQ_AT = 50;
 
   private static final int SEQ_END = 60;
+  private static final int HOLD_OFF_AT = 95;
+  private static final int AWAITED_AT = 112;
   private static final int RECORD_LENGTH = 146;
   private static final String NOBODY = "--------------------------------";
   private static final long TTL_MAX_MILLIS = 3_000_000;
@@ -393,6 +395,23 @@ final class FillRules {
       holder = null;
       coolDownLength = Long.parseLong(Texts.arg(request, 1));
       coolDownUntil = now + coolDownLength;
+    }
+    String before = text(recordBefore);
+    boolean needed =
+        Long.parseLong(before.substring(SEQ_AT, SEQ_END)) != 1
+            || before.charAt(AWAITED_AT) == '1'
+            || Long.parseLong(before.substring(HOLD_OFF_AT, AWAITED_AT - 1)) != 0
+            || Long.parseLong(Texts.arg(request, 1)) != 0
+            || (request.args().size() > 4 && Texts.arg(request, 4).equals("1"));
+    if (needed == (recordAfter == null)) {
+      world.violate(
+          needed ? Invariant.I10 : Invariant.I7,
+          "RELEASE of "
+              + shown(owner)
+              + (needed ? " deleted a record that is needed" : " left a record that nobody needs"));
+    }
+    if (recordAfter == null) {
+      ended();
     }
   }
 

@@ -83,6 +83,20 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "if not owns(record, owner) then",
             "if false then"),
         of(
+            "release-deletes-awaited",
+            "RELEASE deletes a record although a process waits for its notification",
+            REDIS + "release.lua",
+            Worlds.CACHE,
+            "sub(text, 96, AWAITED) == '0000000000000000 0'",
+            "sub(text, 96, 111) == '0000000000000000'"),
+        of(
+            "release-deletes-second-grant",
+            "RELEASE deletes a record that an earlier load still needs for its fill",
+            REDIS + "release.lua",
+            Worlds.CACHE,
+            " and sub(text, 51, GRANT) == '0000000001'",
+            ""),
+        of(
             "lease-release-by-anybody",
             "LEASE_RELEASE deletes without a look at the owner",
             REDIS + "lease_release.lua",
