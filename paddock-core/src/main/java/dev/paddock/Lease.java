@@ -45,6 +45,9 @@ public interface Lease extends AutoCloseable {
    * Returns the fencing token: a positive number that grows from one holder of this lock to the
    * next. It stays the same when the lease is extended. Tokens from different stores are comparable
    * only if the stores have different {@linkplain LeaseLock.Builder#tokenEpoch token epochs}.
+   *
+   * <p>On a single Redis primary, a failover to a replica with a slow clock can produce a smaller
+   * token, unless this {@link LeaseLock} has seen the previous holder's token or a later one.
    */
   long fencingToken();
 

@@ -186,8 +186,11 @@ public final class LeaseOptions {
 
   /**
    * Keeps others out for at least this long after acquiring, even if the lease is released sooner.
-   * Releasing does not wait. Redis and etcd enforce the time even if this process exits. On Redlock
-   * and ZooKeeper, time beyond the store's longest lease needs the lock to stay open.
+   * Releasing does not wait.
+   *
+   * <p>Once the lease is released, Redis, Redlock and etcd keep it for the rest of this time even
+   * if this process exits. On ZooKeeper, the {@link LeaseLock} must stay open. If the process
+   * crashes before releasing, the hold lasts no longer than the store's longest lease.
    *
    * @param duration 0 to 365 days; 0 by default
    * @return a copy

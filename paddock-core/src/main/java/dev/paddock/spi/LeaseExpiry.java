@@ -7,16 +7,18 @@ package dev.paddock.spi;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A {@link LeaseStore} that can end a lease at a given time without help from its holder. On other
- * stores the engine implements a delayed release by renewing the lease until then.
+ * An optional ability of a {@link LeaseStore}: ending a lease at a given time, so that a minimum
+ * hold outlives its holder's process. On other stores, Paddock renews the lease until the hold is
+ * over. In both cases it releases the lease at the end of the hold if the process is still running.
  */
 public interface LeaseExpiry {
   /**
    * Makes the owner's lease expire after the given time, which may shorten it or exceed the store's
-   * longest lease. Called only after the holder has stopped using the lease.
+   * longest lease. The lease may expire late, but never early. It is called only after the holder
+   * has stopped using the lease, and may be called repeatedly.
    *
-   * @param name the lease
-   * @param owner its owner
+   * @param name the lock
+   * @param owner the owner from the {@link LeaseRequest}
    * @param millis at least 1
    * @return false if the lease is not this owner's
    */

@@ -5,14 +5,14 @@
 package dev.paddock.spi;
 
 /**
- * The answer to an extension.
+ * The result of {@link LeaseStore#extend}.
  *
- * @param extended true if the lease lasts its full length again; false if it is another's or gone,
- *     for certain
- * @param millis if extended how long the lease is valid, counted from before the request was made;
- *     else 0
+ * @param extended true if the lease was extended; false if it has certainly expired or belongs to
+ *     someone else
+ * @param millis how long the extended lease is valid, counted from before the request was sent; 0
+ *     if it was not extended
  */
 public record LeaseExtension(boolean extended, long millis) {
-  /** The lease is another's, or gone. */
+  /** The lease has expired or belongs to someone else. */
   public static final LeaseExtension LOST = new LeaseExtension(false, 0);
 }

@@ -7,29 +7,28 @@ package dev.paddock.spi;
 import static java.util.Objects.requireNonNull;
 
 /**
- * The answer to a {@link LeaseRequest}.
+ * The result of {@link LeaseStore#acquire}.
  *
- * @param status what happened
- * @param token for {@code GRANTED} the fencing token, else 0
- * @param millis for {@code GRANTED} how long the lease is valid, counted from <em>before</em> the
- *     request was made, with what the store takes off for clocks that run at different rates; for
- *     {@code HELD} how long the holder's lease lasts at most unless it is extended, 0 if that is
- *     unknown; else 0
+ * @param status whether the lease was granted
+ * @param token the fencing token for {@code GRANTED}, otherwise 0
+ * @param millis for {@code GRANTED}, how long the lease is valid, counted from <em>before</em> the
+ *     request was sent and reduced to allow for clock drift; for {@code HELD}, how long the
+ *     holder's lease lasts unless it is extended, or 0 if that is unknown; otherwise 0
  * @param handedOver whether the grant also released the lease of the request's predecessor
  */
 public record LeaseReply(Status status, long token, long millis, boolean handedOver) {
 
-  /** What happened. */
+  /** Whether the lease was granted. */
   public enum Status {
-    /** The lease is ours. */
+    /** The requester holds the lease. */
     GRANTED,
-    /** Another holds it, or two asked at once and neither got it. */
+    /** Someone else holds the lease, or concurrent requests kept each other from getting it. */
     HELD,
-    /** The request arrived after its time; nothing was done. */
+    /** The request arrived after its deadline and had no effect. */
     TOO_LATE
   }
 
-  /** Checks the values. */
+  /** Rejects a null status. */
   public LeaseReply {
     requireNonNull(status, "status");
   }

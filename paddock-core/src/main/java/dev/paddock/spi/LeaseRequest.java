@@ -7,18 +7,18 @@ package dev.paddock.spi;
 import static java.util.Objects.requireNonNull;
 
 /**
- * Asks for a lease, once.
+ * One attempt to acquire a lease.
  *
- * @param name the lease
- * @param owner 32 hexadecimal digits, fresh for each request; a replay of the same request is
- *     recognised by it
- * @param leaseMillis how long the lease is to last; within the limits of the store
- * @param validForMillis a store that executes this later than so many milliseconds from now grants
- *     nothing; at least 1
- * @param waiting who asks, and who waits behind it: what the store has to remember for its hints
+ * @param name the lock
+ * @param owner 32 hexadecimal digits, unique to this request; the store uses it to recognize a
+ *     resent request
+ * @param leaseMillis how long the lease should last, within the store's limits
+ * @param validForMillis the deadline of the request, in milliseconds from now; the store grants
+ *     nothing after it
+ * @param waiting who should be notified when the lease is released
  * @param holder a label to store with the lease and report in inspections; may be empty
- * @param predecessor an owner that is done with the lease, see {@link LeaseStore#handsOver}; else
- *     empty
+ * @param predecessor the owner whose lease this request may replace, or empty; see {@link
+ *     LeaseStore#handsOver}
  */
 public record LeaseRequest(
     String name,
@@ -29,17 +29,17 @@ public record LeaseRequest(
     String holder,
     String predecessor) {
 
-  /** Who wants a hint when the lease is free again. */
+  /** Who should be notified when the lease is released. */
   public enum Waiting {
-    /** Nobody: the requester goes away if it is refused. */
+    /** Nobody, because the requester gives up if it is refused. */
     NOBODY,
     /** The requester, if it is refused. */
     REQUESTER,
-    /** The requester if it is refused, and others of its process in any case. */
+    /** Other waiters in the same process, and also the requester if it is refused. */
     OTHERS
   }
 
-  /** Checks the values. */
+  /** Rejects null values and durations below 1 ms. */
   public LeaseRequest {
     requireNonNull(name, "name");
     requireNonNull(owner, "owner");

@@ -9,124 +9,111 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Grants leases with fencing tokens. The smallest set of primitives: waiting, renewal, deadlines,
- * cleaning up after an unknown outcome, events and metrics stay in the engine.
+ * The backend of a {@link dev.paddock.LeaseLock}. Implement it to keep locks in another system, and
+ * verify it with {@code LeaseStoreTck} from {@code paddock-testkit}. A store only grants, extends
+ * and releases leases. Paddock adds waiting, renewal, timeouts, retries and events.
  *
- * <p>None of the operations blocks. A stage completes exceptionally with a {@link
- * dev.paddock.StoreException}, whose {@link dev.paddock.StoreException#mayHaveHappened()} says
- * whether the outcome is <em>unknown</em> or the operation certainly did not happen. A stage may
- * also never complete: the engine puts a deadline on each, see {@link #patience}. "Another holds
- * it" is an answer, not an error, and an error is never an answer.
+ * <p>The fencing tokens of one lock must be distinct. A token that was returned before another was
+ * requested must be the smaller one.
  *
- * <p>Promised of tokens: those of two leases of one name differ, and if one was returned before the
- * other was asked for, it is the smaller one.
+ * <p>No operation may block. A failure completes the stage with a {@link
+ * dev.paddock.StoreException}, whose {@link dev.paddock.StoreException#mayHaveHappened()
+ * mayHaveHappened()} says whether the operation may have taken effect. A stage may also never
+ * complete, because Paddock applies a {@linkplain #patience timeout}. Never report a failure as a
+ * refusal, or a refusal as a failure.
  *
- * <p>Thread-safe. Stages may complete on any thread, but not under a lock of the store.
+ * <p>Implementations must be thread-safe. Stages may complete on any thread, but not while the
+ * store holds an internal lock.
  */
 public interface LeaseStore {
 
   /**
-   * Names the kind of store, for events and messages.
-   *
-   * @return a word in lower case, such as {@code redis}
+   * Returns a lowercase name for this kind of store, such as {@code redis}, for use in messages.
    */
   String kind();
 
-  /**
-   * Returns the shortest lease that the store grants.
-   *
-   * @return at least 1 ms
-   */
+  /** Returns the shortest lease that the store grants, which is at least 1 ms. */
   Duration leaseTimeMin();
 
-  /**
-   * Returns the longest lease that the store grants.
-   *
-   * @return not shorter than the shortest
-   */
+  /** Returns the longest lease that the store grants in one step. */
   Duration leaseTimeMax();
 
   /**
-   * Returns how long one operation may take if every command in it takes its whole time-out.
+   * Returns the timeout for a whole operation. Override it if an operation sends several commands
+   * in sequence.
    *
-   * @param commandTimeout the time-out of one command
-   * @return as many command time-outs as the operation has steps, one after the other
+   * @param commandTimeout the timeout for one command
+   * @return the command timeout, by default
    */
   default Duration patience(Duration commandTimeout) {
     return commandTimeout;
   }
 
   /**
-   * Tells whether the store executes operations on a lease in the order in which this process calls
-   * them, as far as nothing fails: then an acquire right after a release finds the lease free, and
-   * the engine need not wait for the answer to the release.
-   *
-   * @return false unless the store says otherwise
+   * Returns whether the store executes operations on a lock in the order in which this process
+   * calls them, unless one fails. If so, Paddock sends the next acquire without waiting for the
+   * reply to a release. The default is false.
    */
   default boolean inOrder() {
     return false;
   }
 
   /**
-   * Tells whether {@link #acquire} can atomically replace the lease of {@link
-   * LeaseRequest#predecessor()}. Requires {@link #inOrder}. The store may decline any handover; the
-   * engine then releases the predecessor's lease as usual.
-   *
-   * @return false unless overridden
+   * Returns whether {@link #acquire} can atomically replace the lease of {@link
+   * LeaseRequest#predecessor()}. This requires {@link #inOrder}. The store may decline any
+   * handover, and Paddock then releases the predecessor's lease as usual. The default is false.
    */
   default boolean handsOver() {
     return false;
   }
 
   /**
-   * Tries once to acquire a lease. Idempotent by owner.
-   *
-   * @param request what is asked
-   * @return the answer
+   * Tries once to acquire a lease. Repeating a request with the same owner returns the same lease
+   * and token.
    */
   CompletionStage<LeaseReply> acquire(LeaseRequest request);
 
   /**
-   * Extends a lease to its full length from now; never shortens it, never recreates it, keeps its
-   * token. Idempotent.
+   * Makes a lease last for at least the given time from now. It keeps the token, never shortens or
+   * recreates the lease, and is idempotent. The time can differ from call to call.
    *
-   * @param name the lease
-   * @param owner its owner
-   * @param token its fencing token
-   * @param leaseMillis the length; at least 1
-   * @return what became of it
+   * @param name the lock
+   * @param owner the owner from the {@link LeaseRequest}
+   * @param token the lease's fencing token
+   * @param leaseMillis at least 1
+   * @return whether the lease was extended
    */
   CompletionStage<LeaseExtension> extend(String name, String owner, long token, long leaseMillis);
 
   /**
-   * Frees a lease if it is this owner's. Idempotent. What an acquire whose outcome is unknown may
-   * have left, or may still leave, is cleaned up by it as well; the engine repeats it until it has
-   * an answer.
+   * Releases a lease if it belongs to this owner. It is idempotent, and also removes anything that
+   * an acquire with an unknown outcome has created or may still create. Paddock retries it after a
+   * failure.
    *
-   * @param name the lease
-   * @param owner its owner
-   * @return true if the lease was this owner's and is free now; false if it was not this owner's
+   * @param name the lock
+   * @param owner the owner from the {@link LeaseRequest}
+   * @return true if this call freed the lease; false if the lease was not this owner's, which
+   *     Paddock reports as a lost lease. A resent release must not return false because its first
+   *     copy succeeded.
    */
   CompletionStage<Boolean> release(String name, String owner);
 
   /**
-   * Asks for hints that a lease may be free. Hints are an optimisation: the engine polls
-   * underneath.
+   * Subscribes to notifications that a lock may be free. They only shorten waits, because Paddock
+   * also polls.
    *
-   * @param name the lease
-   * @param onHint runs at each hint, on any thread; must not block or throw
+   * @param name the lock
+   * @param onHint runs for each notification, on any thread; does not block or throw
    * @return the subscription
    */
   HintSubscription subscribe(String name, Runnable onHint);
 
   /**
-   * Reports what the store knows of a lease, for people and tools. Never decides anything.
-   *
-   * @param name the lease
-   * @return the report; nodes that do not answer are in it with their error
+   * Reports who holds a lock, for operators and tools. Servers that do not respond appear in the
+   * report with their error.
    */
   CompletionStage<LeaseInspection> inspect(String name);
 
-  /** Frees connections and threads of the store. Idempotent. */
+  /** Closes the connections and threads of the store. Calling it again has no effect. */
   void close();
 }

@@ -4,17 +4,17 @@
  */
 package dev.paddock.spi;
 
-/** Makes a store of leases for one {@link dev.paddock.LeaseLock}. */
+/** Opens the {@link LeaseStore} of a {@link dev.paddock.LeaseLock}. */
 @FunctionalInterface
 public interface LeaseStoreFactory {
   /**
-   * Connects and checks the store. May block, for no longer than the options' connect time-out.
+   * Connects to the store and checks that it is usable. It may block until the connect timeout.
    *
-   * @param environment clocks, timers, executor, randomness
-   * @param options what the store has to know
-   * @return a store that is ready
-   * @throws dev.paddock.StoreException if it can't be reached, refuses the credentials, or is not
-   *     fit for leases
+   * @param environment clocks, timers, executor and randomness
+   * @param options the timeouts
+   * @return a store that is ready for use
+   * @throws dev.paddock.StoreException if the store is unreachable, rejects the credentials, or is
+   *     unsuitable for locks
    */
   LeaseStore open(Environment environment, StoreOptions options);
 }

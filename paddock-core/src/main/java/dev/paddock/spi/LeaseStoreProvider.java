@@ -5,25 +5,20 @@
 package dev.paddock.spi;
 
 /**
- * Finds the store of leases for a URI. Implementations are looked up by {@link
- * java.util.ServiceLoader}; {@link dev.paddock.LeaseLock#connect(String)} takes the one that
- * accepts the URI.
+ * Makes a lock store available by URI scheme. {@link dev.paddock.LeaseLock#connect(String)} finds
+ * providers with {@link java.util.ServiceLoader} and uses the one that accepts the URI.
  */
 public interface LeaseStoreProvider {
-  /**
-   * Tells whether this provider can open the URI, by its scheme.
-   *
-   * @param uri the URI
-   * @return true if it can
-   */
+  /** Returns whether this provider handles the scheme of the URI. */
   boolean accepts(String uri);
 
   /**
-   * Makes a factory for the URI, without connecting.
+   * Creates a factory for the URI, without connecting.
    *
-   * @param uri the URI, with user and password as it may have
+   * @param uri the URI, which may include credentials
    * @return the factory
-   * @throws IllegalArgumentException if the URI is malformed; the message never holds the password
+   * @throws IllegalArgumentException if the URI is malformed; the message must not contain the
+   *     password
    */
   LeaseStoreFactory factory(String uri);
 }

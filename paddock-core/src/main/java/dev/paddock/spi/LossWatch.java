@@ -7,26 +7,26 @@ package dev.paddock.spi;
 import java.util.function.Consumer;
 
 /**
- * What a {@link LeaseStore} can do in addition that hears of a loss by itself: from the session
- * that a lease hangs on, for example. The engine then need not wait for the next extension to know.
+ * An optional ability of a {@link LeaseStore}: reporting a lost lease as soon as the store notices,
+ * for example when a session expires. Without it, Paddock finds out at the next extension.
  */
 public interface LossWatch {
 
-  /** What the store has heard. */
+  /** What the store has noticed. */
   enum Signal {
-    /** The lease may be lost; the engine asks at once. */
+    /** The lease may be lost. Paddock checks immediately by extending it. */
     SUSPECT,
-    /** The lease is lost for certain. */
+    /** The lease is certainly lost. */
     LOST
   }
 
   /**
-   * Watches a lease that was granted.
+   * Starts watching a granted lease.
    *
-   * @param name the lease
-   * @param owner its owner
-   * @param onSignal takes each signal, on any thread; must not block or throw
-   * @return ends the watch; idempotent, never blocks, never throws
+   * @param name the lock
+   * @param owner the owner from the {@link LeaseRequest}
+   * @param onSignal receives each signal, on any thread; does not block or throw
+   * @return an action that stops the watch; it must be idempotent and must not block or throw
    */
   Runnable watch(String name, String owner, Consumer<Signal> onSignal);
 }

@@ -8,6 +8,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseReply;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /** What this store knows of one of its own acquisitions, from the request to the release. */
 final class Acquisition {
@@ -28,7 +29,7 @@ final class Acquisition {
 
   private final ReentrantLock lock = new ReentrantLock();
   private State state = State.GRANTING;
-  private long etcdLease;
+  private @Nullable KeyTtl ttl;
   private long ttlSeconds;
   private long token;
   private final String holder;
@@ -48,10 +49,10 @@ final class Acquisition {
   }
 
   /** Goes on to ask for the key; false if that is no longer wanted. */
-  boolean write(long lease, long seconds) {
+  boolean write(KeyTtl granted, long seconds) {
     lock.lock();
     try {
-      etcdLease = lease;
+      ttl = granted;
       ttlSeconds = seconds;
       if (state != State.GRANTING) {
         return false;
@@ -91,15 +92,22 @@ final class Acquisition {
     }
   }
 
+  /** Returns 0 before the etcd lease is granted. */
   long etcdLease() {
+    KeyTtl known = ttl();
+    return known == null ? 0 : known.etcdLease();
+  }
+
+  @Nullable KeyTtl ttl() {
     lock.lock();
     try {
-      return etcdLease;
+      return ttl;
     } finally {
       lock.unlock();
     }
   }
 
+  /** The TTL of the first etcd lease, which is part of the key's value. */
   long ttlSeconds() {
     lock.lock();
     try {

@@ -31,6 +31,7 @@ import io.etcd.jetcd.options.PutOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -54,6 +55,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
    *            lease's time by itself. So the read, which a majority confirms, must come from the same
    *            Raft term as the keep-alive: then no successor had been elected when it was answered.
    *          - "No such lease" may come from a new leader that has not caught up. Only the read tells.
+   *          An extension by another duration than the etcd lease's moves the key instead; see KeyTtl.
+   * EXPIRE   read the key, grant an etcd lease, then in one transaction: the key is unchanged -> put it
+   *          under the new etcd lease. Such a move keeps the create revision, and so the token.
    * RELEASE  in one transaction: the value is ours -> delete. Then the etcd lease is revoked, since a
    *          put whose outcome is unknown may still be on its way: without its etcd lease it fails.
    *
@@ -93,6 +97,11 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   CompletionStage<?> probe(Duration timeout) {
     return new Commands(members, environment, timeout)
         .send("OPEN", "store", client -> client.getKVClient().get(LeaseRecord.key("")));
+  }
+
+  /** Warns about unsafe server versions; never completes exceptionally. */
+  CompletableFuture<Boolean> checkVersions(Duration timeout) {
+    return new ServerVersions(members, address, timeout).check();
   }
 
   @Override
@@ -140,7 +149,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     new GrantedLease(
                         answer.getID(),
                         answer.getTTL(),
-                        own.write(answer.getID(), answer.getTTL())))
+                        own.write(
+                            new KeyTtl(environment, answer.getID(), request.leaseMillis()),
+                            answer.getTTL())))
             .thenCompose(
                 lease -> {
                   if (!lease.wanted()) {
@@ -240,7 +251,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return commands.send(
         operation,
         name,
-        client -> client.getLeaseClient().grant((millis + 999) / 1000),
+        client -> client.getLeaseClient().grant(KeyTtl.seconds(millis)),
         surplus -> revokeSometime(surplus.getID()));
   }
 
@@ -282,9 +293,13 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
       return CompletableFuture.failedFuture(Failures.closed("EXTEND", name));
     }
     Acquisition own = acquisitions.get(owner);
-    if (own != null && own.etcdLease() != 0) {
-      forgetAfter(owner, own, TimeUnit.SECONDS.toMillis(own.ttlSeconds()));
-      return extend(name, owner, token, leaseMillis, own.etcdLease());
+    KeyTtl ttl = own == null ? null : own.ttl();
+    if (own != null && ttl != null) {
+      forgetAfter(owner, own, ttl.promise(leaseMillis));
+      long etcdLease = ttl.leaseToKeepAlive(leaseMillis);
+      return etcdLease == 0
+          ? extendByMove(name, owner, token, leaseMillis, ttl)
+          : extend(name, owner, token, leaseMillis, etcdLease);
     }
     return read("EXTEND", name)
         .thenCompose(
@@ -293,6 +308,32 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
               return found != null && isStill(owner, token, found)
                   ? extend(name, owner, token, leaseMillis, found.getLease())
                   : CompletableFuture.completedFuture(LeaseExtension.LOST);
+            });
+  }
+
+  private CompletableFuture<LeaseExtension> extendByMove(
+      String name, String owner, long token, long leaseMillis, KeyTtl ttl) {
+    return read("EXTEND", name)
+        .thenCompose(
+            response -> {
+              KeyValue found = only(response);
+              KeyTtl.Move move =
+                  found != null && isStill(owner, token, found) ? ttl.beginMove(leaseMillis) : null;
+              if (found == null || move == null) {
+                forget(owner, acquisitions.get(owner));
+                return CompletableFuture.completedFuture(LeaseExtension.LOST);
+              }
+              return move("EXTEND", name, found, move.millis())
+                  .thenCompose(
+                      lease -> {
+                        if (lease.isEmpty()) {
+                          return extendByMove(name, owner, token, leaseMillis, ttl);
+                        }
+                        ttl.moved(move, lease.get().getID());
+                        return CompletableFuture.completedFuture(
+                            new LeaseExtension(
+                                true, validMillis(leaseMillis, lease.get().getTTL())));
+                      });
             });
   }
 
@@ -430,42 +471,63 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         .thenApply(answer -> answer.isSucceeded() || copies.get() > 1);
   }
 
-  /** Moves the key to a new etcd lease, which keeps its create revision and so its token. */
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
-    forget(owner, acquisitions.get(owner));
+    if (closed.get()) {
+      return CompletableFuture.failedFuture(Failures.closed("RELEASE", name));
+    }
+    Acquisition own = acquisitions.get(owner);
+    KeyTtl ttl = own == null ? null : own.ttl();
+    if (ttl != null) {
+      ttl.finish();
+    }
+    forget(owner, own);
     return read("RELEASE", name)
         .thenCompose(
             response -> {
               KeyValue found = only(response);
               return found == null || !owns(owner, found)
                   ? CompletableFuture.completedFuture(false)
-                  : grant("RELEASE", name, millis)
-                      .thenCompose(lease -> move(name, found, lease.getID()));
+                  : move("RELEASE", name, found, millis)
+                      .thenCompose(
+                          lease ->
+                              lease.isPresent()
+                                  ? CompletableFuture.completedFuture(true)
+                                  : expireAfter(name, owner, millis));
             });
   }
 
-  private CompletableFuture<Boolean> move(String name, KeyValue found, long etcdLease) {
+  /** Moves a key to a new etcd lease. Completes empty if the key has changed since it was read. */
+  private CompletableFuture<Optional<LeaseGrantResponse>> move(
+      String operation, String name, KeyValue found, long millis) {
     ByteSequence key = LeaseRecord.key(name);
-    return commands
-        .send(
-            "RELEASE",
-            name,
-            client ->
-                client
-                    .getKVClient()
-                    .txn()
-                    .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.value(found.getValue())))
-                    .Then(
-                        Op.put(
-                            key,
-                            found.getValue(),
-                            PutOption.builder().withLeaseId(etcdLease).build()))
-                    .commit())
-        .thenApply(
-            answer -> {
-              revokeSometime(answer.isSucceeded() ? found.getLease() : etcdLease);
-              return answer.isSucceeded();
+    Cmp unchanged = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(found.getModRevision()));
+    return grant(operation, name, millis)
+        .thenCompose(
+            lease -> {
+              PutOption onLease = PutOption.builder().withLeaseId(lease.getID()).build();
+              return commands
+                  .send(
+                      operation,
+                      name,
+                      client ->
+                          client
+                              .getKVClient()
+                              .txn()
+                              .If(unchanged)
+                              .Then(
+                                  Op.put(key, found.getValue(), onLease),
+                                  Op.get(key, GetOption.DEFAULT))
+                              .Else(Op.get(key, GetOption.DEFAULT))
+                              .commit())
+                  .thenApply(
+                      answer -> {
+                        // The comparison also fails if another copy of this command came first.
+                        KeyValue now = only(answer.getGetResponses().get(0));
+                        boolean moved = now != null && now.getLease() == lease.getID();
+                        revokeSometime(moved ? found.getLease() : lease.getID());
+                        return moved ? Optional.of(lease) : Optional.empty();
+                      });
             });
   }
 

@@ -60,6 +60,11 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
           .probe(options.connectTimeout())
           .toCompletableFuture()
           .get(options.connectTimeout().plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
+      // The check goes on in the background if it is slow.
+      store
+          .checkVersions(options.connectTimeout())
+          .completeOnTimeout(false, options.commandTimeout().toNanos(), TimeUnit.NANOSECONDS)
+          .get();
       return store;
     } catch (InterruptedException e) {
       store.close();

@@ -8,8 +8,8 @@ import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.LeaseStoreProvider;
 
 /**
- * Opens {@code etcd://} and {@code etcds://} URIs for {@link
- * dev.paddock.LeaseLock#connect(String)}, as {@link EtcdLeases#connect(String)} does. Stateless.
+ * Lets {@link dev.paddock.LeaseLock#connect(String)} open {@code etcd://} and {@code etcds://}
+ * URIs. Applications use {@link EtcdLeases} instead of this class.
  *
  * @since 0.1.0
  */

@@ -12,24 +12,32 @@ import io.etcd.jetcd.ClientBuilder;
 import java.util.function.UnaryOperator;
 
 /**
- * Leases on etcd (3.4 or later), reached through jetcd: for where two holders would do damage.
+ * Distributed locks on etcd, for work where two holders would do damage.
  *
- * <p>Guaranteed: as long as a majority of etcd's members keep their data and their monotonic clocks
- * run at rates within one per cent of this process's, two leases of a name never overlap within
- * their validity, whatever members crash, are paused or cut off. The fencing token is the revision
- * that created the lease's key: it grows over the whole cluster. Not guaranteed: that a holder
- * whose lease is over has stopped; only a resource that compares tokens closes that gap.
+ * <pre>{@code
+ * LeaseLock lock =
+ *     LeaseLock.newBuilder().store(EtcdLeases.connect("etcd://e1,e2,e3")).build();
+ * }</pre>
  *
- * <p>Each lease is one key, {@code paddock/lease/<name>}, under an etcd lease of its own that is
- * never shared. The shortest lease is 1 second and the longest 1 day. etcd counts in whole seconds,
- * and by default knows no lease shorter than 2: what a holder that died has left may last so much
- * longer than its {@code leaseTime}.
+ * <p>Use etcd 3.4.31, 3.5.13, 3.6 or later. Earlier releases can <a
+ * href="https://github.com/etcd-io/etcd/issues/15247">revoke a renewed lease</a> after the leader
+ * stalls, which allows two holders. Paddock logs a warning when it connects to one.
  *
- * <p>When etcd is slow or without a majority, operations fail within a few command time-outs, and
- * the holder of a lease is told before its validity ends.
+ * <p>A lock never has two valid leases, even if members crash, pause or are partitioned. This
+ * requires that a majority of the members keep their data, and that their clocks run within 1% of
+ * this process's rate. A holder may still be running after its lease has ended, so pass the fencing
+ * token to the resource. The token is the revision that created the lock's key.
  *
- * <p>The factories connect when {@link dev.paddock.LeaseLock.Builder#build()} opens them, and can
- * be opened more than once. They are thread-safe, and their {@code toString} shows no credentials.
+ * <p>Each lease is the key {@code paddock/lease/<name>} with its own etcd lease, and lasts from 1
+ * second to 1 day. A dead holder may block others for longer than its {@code leaseTime}: etcd
+ * rounds up to whole seconds, keeps a lease for at least 2 seconds by default, and restarts the
+ * countdown after a leader change.
+ *
+ * <p>If etcd is slow or has no quorum, operations fail within three command timeouts, and a holder
+ * is notified before its lease ends.
+ *
+ * <p>The factories connect in {@link dev.paddock.LeaseLock.Builder#build()} and can be used for
+ * several locks. They are thread-safe, and their {@code toString} shows no credentials.
  *
  * @since 0.1.0
  */
@@ -37,29 +45,27 @@ public final class EtcdLeases {
   private EtcdLeases() {}
 
   /**
-   * Starts a client of its own for each store, and closes it with the store.
+   * Returns a factory that creates its own etcd clients for each lock, and closes them with the
+   * lock.
    *
    * @param uri {@code etcd://user:password@host:2379,host:2379}, or {@code etcds://} for TLS with
-   *     the JVM's trust store. User and password may be left out, and so may a port, which is 2379
-   *     then; special characters of user and password are percent-encoded
+   *     the JVM's trust store. Credentials are optional and percent-encoded. The port defaults to
+   *     2379.
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */
   public static LeaseStoreFactory connect(String uri) {
     return connect(uri, UnaryOperator.identity());
   }
 
   /**
-   * As {@link #connect(String)}, with options of the client.
+   * Like {@link #connect(String)}, but lets you configure the jetcd client.
    *
    * @param uri as for {@link #connect(String)}
-   * @param options changes the client's options, once for each store: certificates, an authority,
-   *     interceptors, a namespace. Time-outs of operations are those of {@link
-   *     dev.paddock.LeaseLock.Builder}
+   * @param options sets certificates, an authority, interceptors or a namespace, once for each
+   *     lock. Set timeouts on {@link dev.paddock.LeaseLock.Builder} instead.
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */
   public static LeaseStoreFactory connect(String uri, UnaryOperator<ClientBuilder> options) {
     requireNonNull(options, "options");
@@ -67,10 +73,10 @@ public final class EtcdLeases {
   }
 
   /**
-   * Uses the application's own client, with its own options. The client is never closed; only the
-   * watches made here are. Processes that are to exclude each other must use the same namespace.
+   * Returns a factory that uses your own client, which Paddock never closes. Processes that share
+   * locks must use the same namespace.
    *
-   * @param client the client
+   * @param client the application's client
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    */
   public static LeaseStoreFactory using(Client client) {

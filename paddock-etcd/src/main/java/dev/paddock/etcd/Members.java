@@ -67,11 +67,8 @@ final class Members {
       return;
     }
     try {
-      for (Client client : clients) {
-        if (field(requireNonNull(field(client, "connectionManager")), "managedChannel")
-            instanceof ManagedChannel channel) {
-          channel.resetConnectBackoff();
-        }
+      for (int i = 0; i < size(); i++) {
+        channel(i).resetConnectBackoff();
       }
     } catch (ReflectiveOperationException | RuntimeException e) {
       canReconnect = false;
@@ -80,6 +77,15 @@ final class Members {
           "Cannot reset the backoff of this etcd client; reconnecting may take up to two minutes",
           e);
     }
+  }
+
+  /** Returns the gRPC channel of a client, which jetcd does not expose. */
+  ManagedChannel channel(int index) throws ReflectiveOperationException {
+    Client client = client(index);
+    // jetcd creates the channel on first use.
+    client.getKVClient();
+    Object connections = requireNonNull(field(client, "connectionManager"));
+    return (ManagedChannel) requireNonNull(field(connections, "managedChannel"));
   }
 
   private static @Nullable Object field(Object target, String name)

@@ -284,6 +284,12 @@ final class EtcdCluster implements AutoCloseable {
       return leader.find() && member.find() && leader.group(1).equals(member.group(1));
     }
 
+    /** The server's version, such as 3.5.13. */
+    String version() {
+      return ask(HttpRequest.newBuilder(URI.create(http(port) + "/version")).GET())
+          .replaceFirst("(?s).*\"etcdserver\":\"([^\"]+)\".*", "$1");
+    }
+
     /** How many etcd leases there are. */
     int etcdLeases() {
       String listed =

@@ -33,7 +33,12 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
@@ -189,6 +194,72 @@ final class EtcdOperationsIT {
       lock.tryAcquire("brief", hour.waitTime(LIMIT)).orElseThrow().close();
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(500));
     }
+  }
+
+  @Test
+  void extension_nearTheEndOfAMinimumHold_doesNotRestartTheHold() {
+    VirtualEnvironment time = new VirtualEnvironment(1);
+    LeaseOptions options = LeaseOptions.defaults().holdAtLeast(Duration.ofHours(1));
+    try (LeaseLock lock = builder().store(cluster.uri()).environment(time).build()) {
+      Lease lease = lock.tryAcquire("hourly", options).orElseThrow();
+      time.advance(Duration.ofMinutes(58));
+
+      assertThat(lease.extend()).isEqualTo(ExtensionOutcome.EXTENDED);
+
+      assertThat(lock.inspect("hourly").join().nodes())
+          .singleElement()
+          .matches(node -> node.token() == lease.fencingToken())
+          .extracting(node -> node.remaining().toSeconds())
+          .satisfies(seconds -> assertThat(seconds).isBetween(60L, 120L));
+      assertThat(lease.release()).isEqualTo(LeaseOutcome.RELEASED);
+    }
+  }
+
+  @Test
+  void concurrentExtensions_keepTheLongest() {
+    try (LeaseLock lock =
+            LeaseLock.newBuilder()
+                .connectTimeout(LIMIT)
+                .commandTimeout(LIMIT)
+                .store(cluster.uri())
+                .build();
+        Lease lease = lock.tryAcquire("raced", LeaseOptions.defaults()).orElseThrow()) {
+      var extensions =
+          Stream.of(5, 30, 7_200, 30, 60, 5)
+              .map(seconds -> lease.extendAsync(Duration.ofSeconds(seconds)))
+              .toList();
+
+      assertThat(extensions).map(CompletableFuture::join).containsOnly(ExtensionOutcome.EXTENDED);
+      assertThat(lease.remaining()).isGreaterThan(Duration.ofMinutes(110));
+      assertThat(lock.inspect("raced").join().nodes().get(0).remaining())
+          .isGreaterThan(Duration.ofMinutes(110));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void connect_warnsOnceIfTheVersionIsUnsafe(boolean ownClient) {
+    String version = cluster.members().get(0).version();
+    List<String> warnings = new CopyOnWriteArrayList<>();
+    Logger logger = Logger.getLogger("dev.paddock");
+    logger.setFilter(line -> warnings.add(new SimpleFormatter().formatMessage(line)));
+    try (Client client = Client.builder().endpoints("http://127.0.0.1:" + port()).build()) {
+      LeaseLock.newBuilder()
+          .connectTimeout(LIMIT)
+          .commandTimeout(LIMIT)
+          .store(
+              ownClient
+                  ? EtcdLeases.connect(cluster.uri() + ",127.0.0.1:" + port())
+                  : EtcdLeases.using(client))
+          .build()
+          .close();
+    } finally {
+      logger.setFilter(null);
+    }
+
+    assertThat(warnings)
+        .filteredOn(line -> line.contains("has version " + version) && line.contains("3.5.13"))
+        .hasSize(ServerVersions.revokesRenewedLeases(version) ? 1 : 0);
   }
 
   @Test

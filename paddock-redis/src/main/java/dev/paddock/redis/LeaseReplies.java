@@ -11,11 +11,13 @@ import dev.paddock.redis.Replies.Undecodable;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes what the scripts of leases answer: a status, the server's time, and what they add. */
 final class LeaseReplies {
   private static final int SHORT = 2;
+  private static final int EXPIRY = 3;
   private static final int LEASE = 4;
   private static final int INSPECTION = 6;
   private static final int STATUS_CHARACTERS = 20;
@@ -47,16 +49,21 @@ final class LeaseReplies {
     return decimal(reply, 1, 16);
   }
 
-  static LeaseReply lease(List<byte[]> reply, long validMillis) throws Undecodable {
+  /** Passes the token of the lease's holder, whoever that is, to {@code seen}. */
+  static LeaseReply lease(List<byte[]> reply, long validMillis, LongConsumer seen)
+      throws Undecodable {
     boolean handedOver = reply.size() > LEASE;
     length(reply, handedOver ? LEASE + 1 : LEASE);
     LeaseReply.Status status = status(reply, LeaseReply.Status.class);
     boolean granted = status == LeaseReply.Status.GRANTED;
     long token = token(reply, 2);
-    if (granted != (token > 0)) {
+    if (granted && token == 0) {
       throw new Undecodable("its token does not fit its status");
     }
-    return new LeaseReply(status, token, granted ? validMillis : decimal(reply, 3, 16), handedOver);
+    seen.accept(token);
+    return granted
+        ? new LeaseReply(status, token, validMillis, handedOver)
+        : new LeaseReply(status, 0, decimal(reply, 3, 16));
   }
 
   static LeaseExtension extension(List<byte[]> reply, long validMillis) throws Undecodable {
@@ -69,6 +76,14 @@ final class LeaseReplies {
   static Boolean release(List<byte[]> reply) throws Undecodable {
     length(reply, SHORT);
     return status(reply, Release.class) == Release.RELEASED;
+  }
+
+  /** Whether a server still had the owner's lease, and if so its token. */
+  record Copy(boolean kept, long token) {}
+
+  static Copy expiry(List<byte[]> reply) throws Undecodable {
+    length(reply, EXPIRY);
+    return new Copy(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
   }
 
   /** What a server knows of a lease; the owner is null if nobody holds it. */

@@ -25,7 +25,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Leases on one Redis primary (or one shard of a cluster for each lease): for efficiency, where a
@@ -33,9 +35,10 @@ import java.util.function.Function;
  *
  * <p>Granted, extended and released by one script each. While the primary keeps its data, two
  * leases of a name never overlap within their validity. A failover to a replica that had not heard
- * of a lease, an eviction and a flush lose it: then a second holder appears, with a greater token,
- * since a token is the larger of the counter's next value and the server's time in microseconds.
- * That order holds as long as the two servers' clocks differ by less than the failover takes.
+ * of a lease, an eviction and a flush lose it, and a second holder can appear. Its token is greater
+ * than every token that its own store has seen, and at least the server's time in microseconds. So
+ * tokens keep growing unless the new holder never saw the old token and the new primary's clock is
+ * further behind than the failover took.
  *
  * <p>Validity is the lease time less one per cent and 2 ms, for clocks that run at different rates
  * and for the server's resolution of a millisecond (as in Redis' description of Redlock, <a
@@ -62,6 +65,9 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final int acks;
   private final long ackMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** The greatest token in any reply. A promoted replica may know neither it nor a later time. */
+  private final AtomicLong greatestToken = new AtomicLong();
 
   private RedisLeaseStore(
       RedisTransport transport,
@@ -268,18 +274,26 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       place.getBytes(US_ASCII),
       turn,
       request.holder().getBytes(UTF_8),
-      request.predecessor().getBytes(US_ASCII)
+      request.predecessor().getBytes(US_ASCII),
+      Digits.wide(Math.min(greatestToken.get(), Long.MAX_VALUE - 1) + 1)
     };
     long asked = environment.nanoTime();
     Object server = transport.nodeOf(keys[0]);
-    this.<LeaseReply>call(
-            LeaseScript.LEASE_ACQUIRE,
-            "ACQUIRE",
-            request.name(),
-            keys,
-            args,
-            reply -> LeaseReplies.lease(reply, validMillis(request.leaseMillis())))
-        .thenCompose(
+    Supplier<CompletionStage<LeaseReply>> command =
+        () ->
+            call(
+                LeaseScript.LEASE_ACQUIRE,
+                "ACQUIRE",
+                request.name(),
+                keys,
+                args,
+                reply -> LeaseReplies.lease(reply, validMillis(request.leaseMillis()), this::saw));
+    CompletionStage<LeaseReply> sent =
+        request.predecessor().isEmpty()
+            ? command.get()
+            : LeaseResends.send(
+                transport, keys[0], request.name(), command, LeaseReply::handedOver);
+    sent.thenCompose(
             reply ->
                 acknowledged(
                     "ACQUIRE",
@@ -302,6 +316,10 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                 result.complete(reply);
               }
             });
+  }
+
+  private void saw(long token) {
+    greatestToken.accumulateAndGet(token, Math::max);
   }
 
   @Override
@@ -328,26 +346,25 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
     byte[][] args = {owner.getBytes(US_ASCII), channels};
-    return call(
-        LeaseScript.LEASE_RELEASE,
-        "RELEASE",
-        name,
-        LeaseKeys.leaseOnly(name),
-        args,
-        LeaseReplies::release);
+    return end(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::release);
   }
 
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     ScriptArguments.atLeast(1, millis, "millis");
-    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.plain(millis)};
-    return call(
-        LeaseScript.LEASE_EXPIRE,
-        "RELEASE",
+    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.plain(millis), channels};
+    return end(LeaseScript.LEASE_EXPIRE, name, args, reply -> LeaseReplies.expiry(reply).kept());
+  }
+
+  private CompletionStage<Boolean> end(
+      LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> found) {
+    byte[][] keys = LeaseKeys.leaseOnly(name);
+    return LeaseResends.send(
+        transport,
+        keys[0],
         name,
-        LeaseKeys.leaseOnly(name),
-        args,
-        LeaseReplies::release);
+        () -> call(script, "RELEASE", name, keys, args, found),
+        Boolean::booleanValue);
   }
 
   @Override
@@ -373,6 +390,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     long sentNanos = environment.nanoTime();
     Function<LeaseReplies.Inspection, LeaseInspection> report =
         inspection -> {
+          saw(inspection.token());
           long halfMillis = TimeUnit.NANOSECONDS.toMillis((environment.nanoTime() - sentNanos) / 2);
           return new LeaseInspection(
               name,

@@ -7,6 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.StoreException;
+import dev.paddock.redis.LeaseReplies.Copy;
 import dev.paddock.spi.LeaseExtension;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,58 +41,93 @@ final class RedlockExtensions {
   }
 
   CompletionStage<LeaseExtension> extend(String name, String owner, long token, long leaseMillis) {
-    Extending extending = new Extending(name, owner, token, leaseMillis);
-    restoring.put(owner, extending);
-    return extending.start();
+    byte[][] keys = RedlockKeys.of(name);
+    byte[][] args = {
+      RedlockGroup.ascii(owner), ScriptArguments.millis(leaseMillis), group.fingerprint()
+    };
+    return new Extending("EXTEND", name, owner, leaseMillis)
+        .start(
+            server ->
+                server.vote(
+                    RedlockScript.REDLOCK_EXTEND.text(),
+                    "EXTEND",
+                    "the lease " + name + " on " + server,
+                    keys,
+                    args,
+                    reply ->
+                        new Copy(LeaseReplies.extension(reply, leaseMillis).extended(), token)))
+        .thenApply(
+            kept ->
+                kept
+                    ? new LeaseExtension(true, RedisLeaseStore.validMillis(leaseMillis))
+                    : LeaseExtension.LOST);
+  }
+
+  /**
+   * Sets the TTL of a lease whose holder has finished. It may exceed the group's longest lease,
+   * because nobody relies on the lease's validity any more.
+   */
+  CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
+    byte[] key = RedlockKeys.of(name)[0];
+    return new Extending("RELEASE", name, owner, millis)
+        .start(
+            server ->
+                LeaseResends.send(
+                    server.transport(),
+                    key,
+                    name,
+                    () ->
+                        server.vote(
+                            LeaseScript.LEASE_EXPIRE.text(),
+                            "RELEASE",
+                            "the lease " + name + " on " + server,
+                            new byte[][] {key},
+                            new byte[][] {
+                              RedlockGroup.ascii(owner),
+                              ScriptArguments.plain(millis),
+                              server.channels()
+                            },
+                            LeaseReplies::expiry),
+                    Copy::kept));
   }
 
   void stopRestoring(String owner) {
     restoring.remove(owner);
   }
 
-  /** Extends on a majority; lost only if a majority says so. */
-  private final class Extending implements Round.Taker<LeaseExtension> {
+  /** Sets the TTL on a majority; lost only if a majority says so. */
+  private final class Extending implements Round.Taker<Copy> {
+    private final String operation;
     private final String name;
     private final String owner;
-    private final long token;
     private final long leaseMillis;
     private final Turns turns = new Turns();
-    private final CompletableFuture<LeaseExtension> result = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final List<String> others = new ArrayList<>();
     private final List<RedlockServer> lacking = new ArrayList<>();
     private final CompletableFuture<Boolean> allAnswered = new CompletableFuture<>();
+    private long token;
     private int answers;
     private int extended;
     private int lost;
 
-    Extending(String name, String owner, long token, long leaseMillis) {
-      this.token = token;
+    Extending(String operation, String name, String owner, long leaseMillis) {
+      this.operation = operation;
       this.name = name;
       this.owner = owner;
       this.leaseMillis = leaseMillis;
     }
 
-    CompletionStage<LeaseExtension> start() {
-      byte[][] keys = RedlockKeys.of(name);
-      byte[][] args = {
-        RedlockGroup.ascii(owner), ScriptArguments.millis(leaseMillis), group.fingerprint()
-      };
-      long valid = RedisLeaseStore.validMillis(leaseMillis);
-      Round<LeaseExtension> round =
+    CompletionStage<Boolean> start(Function<RedlockServer, CompletionStage<Copy>> request) {
+      restoring.put(owner, this);
+      Round<Copy> round =
           new Round<>(
               turns,
               group.environment(),
               group.servers(),
               group.size(),
               group.timeoutNanos(),
-              server ->
-                  server.vote(
-                      RedlockScript.REDLOCK_EXTEND.text(),
-                      "EXTEND",
-                      "the lease " + name + " on " + server,
-                      keys,
-                      args,
-                      reply -> LeaseReplies.extension(reply, valid)),
+              request,
               this);
       CompletionStage<Boolean> done = allAnswered;
       done.thenRun(round::end);
@@ -119,20 +156,21 @@ final class RedlockExtensions {
 
     @Override
     public void answered(
-        RedlockServer server, @Nullable LeaseExtension reply, @Nullable StoreException error) {
+        RedlockServer server, @Nullable Copy reply, @Nullable StoreException error) {
       answers++;
       if (reply == null) {
         others.add(server + ": " + (error == null ? "" : error.getMessage()));
-      } else if (reply.extended()) {
+      } else if (reply.kept()) {
         extended++;
+        token = Math.max(token, reply.token());
         if (extended >= group.majority()) {
-          result.complete(reply);
+          result.complete(true);
         }
       } else {
         lost++;
         lacking.add(server);
         if (lost >= group.majority()) {
-          result.complete(LeaseExtension.LOST);
+          result.complete(false);
         }
       }
       if (extended >= group.majority() && restoring.containsKey(owner)) {
@@ -144,7 +182,8 @@ final class RedlockExtensions {
         allAnswered.complete(true);
         result.completeExceptionally(
             new StoreException(
-                "EXTEND of the lease "
+                operation
+                    + " of the lease "
                     + name
                     + ": no majority of the servers agreed; "
                     + extended

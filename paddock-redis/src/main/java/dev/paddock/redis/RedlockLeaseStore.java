@@ -14,6 +14,7 @@ import dev.paddock.redis.RedlockReplies.Inspection;
 import dev.paddock.redis.RedlockReplies.Standing;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.LeaseExpiry;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseRequest;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * not overlap in time does take clocks that run at about the same rate and are not set: a clock
  * that jumps beyond a lease lets a second holder in, and then the resource has to compare tokens.
  *
- * <p>The lease is never longer than {@code leaseTimeMax}: so long a restarted server stays away
+ * <p>A held lease is never longer than {@code leaseTimeMax}: so long a restarted server stays away
  * from votes. A group of servers has to be {@link #bootstrapAsync bootstrapped} once; until then,
  * and when a majority has lost its memory at once, no lease is granted, and the message says so.
  *
@@ -60,7 +61,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @since 0.1.0
  */
-public final class RedlockLeaseStore implements LeaseStore {
+public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   /** The longest lease by default: one minute. */
   public static final Duration LEASE_TIME_MAX_DEFAULT = Duration.ofMinutes(1);
 
@@ -350,6 +351,15 @@ public final class RedlockLeaseStore implements LeaseStore {
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closed("RELEASE", name))
         : RedlockRelease.start(group, leftovers, name, owner);
+  }
+
+  /** Succeeds or fails by majority, like {@link #release}. */
+  @Override
+  public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
+    ScriptArguments.atLeast(1, millis, "millis");
+    return group.isClosed()
+        ? CompletableFuture.failedFuture(RedlockGroup.closed("RELEASE", name))
+        : extensions.expireAfter(name, owner, millis);
   }
 
   /** Ready once a majority of the servers delivers hints. */

@@ -60,15 +60,19 @@ final class RedlockRelease implements Round.Taker<Boolean> {
   /** Releases on one server, whether or not its votes count. */
   static CompletionStage<Boolean> send(RedlockServer server, String name, String owner) {
     byte[][] keys = RedlockKeys.of(name);
-    return server.call(
-        LeaseScript.LEASE_RELEASE.text(),
-        "RELEASE",
-        "the lease " + name + " on " + server,
-        new byte[][] {keys[0], keys[1]},
-        new byte[][] {
-          RedlockGroup.ascii(owner), {(byte) (server.transport().shardedChannels() ? 'S' : 'P')}
-        },
-        LeaseReplies::release);
+    return LeaseResends.send(
+        server.transport(),
+        keys[0],
+        name,
+        () ->
+            server.call(
+                LeaseScript.LEASE_RELEASE.text(),
+                "RELEASE",
+                "the lease " + name + " on " + server,
+                new byte[][] {keys[0], keys[1]},
+                new byte[][] {RedlockGroup.ascii(owner), server.channels()},
+                LeaseReplies::release),
+        Boolean::booleanValue);
   }
 
   @Override

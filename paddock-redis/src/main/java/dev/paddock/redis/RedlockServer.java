@@ -43,6 +43,11 @@ final class RedlockServer {
     return transport;
   }
 
+  /** The script argument that says how this server publishes notifications. */
+  byte[] channels() {
+    return new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
+  }
+
   /** The run that was met last; null before. */
   @Nullable String runId() {
     return runId;

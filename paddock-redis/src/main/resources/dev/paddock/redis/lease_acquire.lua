@@ -4,16 +4,17 @@
 -- ARGV       1 owner, 2 lease ms without leading zeros, 3 not after (server ms), 4 who waits
 --            (NOBODY, REQUESTER if refused, OTHERS in any case), 5 the requester's place, 6 the line
 --            from its place on if its turn has come, else empty, 7 holder label, 8 predecessor: an
---            owner that is done with the lease, or empty
--- Reply      status (GRANTED, HELD, TOO_LATE), now, token (zeros unless granted), ms left (zeros
---            unless held), and HANDED_OVER if the predecessor's lease was replaced
+--            owner that is done with the lease, or empty, 9 the lowest acceptable token, 19 digits
+-- Reply      status (GRANTED, HELD, TOO_LATE), now, token (the holder's if held, zeros if too late),
+--            ms left (zeros unless held), and HANDED_OVER if the predecessor's lease was replaced
 -- Invariant  The token is greater than each granted before in the bucket, and no less than the
---            server's time in microseconds: a counter that was lost starts beyond those that it
---            had, if the clocks agree better than the loss takes. The counter comes first: a server
---            out of memory refuses it, and nothing has happened then. A replay gets the same token.
+--            server's time in microseconds and the requester's lowest acceptable token. So a lost
+--            counter restarts above every token that the requester has seen, and above all others if
+--            the clocks differ by less than the loss takes. The counter comes first: a server out of
+--            memory refuses it, and nothing has happened then. A replay gets the same token.
 
 local owner, lease_digits, waiting, place, turn = ARGV[1], ARGV[2], ARGV[4], ARGV[5], ARGV[6]
-local label, predecessor = ARGV[7] or '', ARGV[8] or ''
+local label, predecessor, lowest = ARGV[7] or '', ARGV[8] or '', ARGV[9] or ''
 
 -- Whose turn it was takes those behind it along.
 local line = sub(turn, 10)
@@ -32,9 +33,10 @@ if waiting == 'OTHERS' then
   line = line .. place
 end
 
--- The usual case: nobody holds it, and the counter is behind the clock.
+-- The usual case: nobody holds it, and the clock is ahead of the counter and the requester's tokens.
 local counted = false
-if time_millis ~= '' and time_millis <= ARGV[3] and (handover or redis.pcall('PTTL', L) == -2) then
+if time_millis ~= '' and time_millis <= ARGV[3] and lowest <= '000' .. time_micros
+  and (handover or redis.pcall('PTTL', L) == -2) then
   local last = redis.pcall('GET', C)
   if not last or (type(last) == 'string' and #last == #time_micros and last < time_micros) then
     counted = not redis.pcall('SET', C, time_micros).err
@@ -92,15 +94,18 @@ if read('PTTL', L) ~= -2 then
       write('HSET', L, 'q', now_waiting)
     end
   end
-  return answer('HELD', ZEROS, left(lease_millis))
+  return answer('HELD', held.token, left(lease_millis))
 end
 
 write('INCR', C)
 local granted = token(read('GET', C))
 local least = token(micros())
+if least < lowest then
+  least = lowest
+end
 if not granted or granted < least then
   granted = least
-  write('SET', C, micros())
+  write('SET', C, sub(least, find(least, '[1-9]') or TOKEN_DIGITS))
 end
 write('HSET', L, 'o', owner, 'g', granted, 'q', line, 'h', label)
 write('PEXPIRE', L, lease_digits)

@@ -105,14 +105,15 @@ local function lease()
 end
 
 -- How long L lasts yet. A lease without a TTL would be held for ever: nobody of ours makes one, and
--- one that is found lasts as long as the requester's would.
+-- one that is found lasts as long as the requester's would. A lease in its last millisecond has 1 left,
+-- because 0 means unknown to the client.
 local function left(millis)
   local ttl = read('PTTL', L)
   if ttl == -1 then
     write('PEXPIRE', L, plain(millis))
     return millis
   end
-  return ttl < 0 and 0 or ttl
+  return (ttl < 0 and 0) or (ttl == 0 and 1) or ttl
 end
 
 -- Makes L last at least so long; never shortens it.

@@ -7,10 +7,15 @@ package dev.paddock.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.Lease;
 import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseInspection.Verdict;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseOutcome;
 import dev.paddock.StoreException;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.LeaseExpiry;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseReply.Status;
@@ -21,7 +26,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -338,6 +345,22 @@ public abstract class LeaseStoreTck {
   }
 
   @Test
+  final void extend_byLessThanIsLeft_doesNotRestartTheLease() {
+    String owner = newOwner();
+    LeaseReply first = granted(store, owner);
+    Duration brief = harness.shortLease();
+    harness.passTime(brief.multipliedBy(3));
+    Duration before = node().remaining();
+
+    LeaseExtension extension =
+        harness.await(store.extend(name, owner, first.token(), brief.toMillis()));
+
+    assertThat(extension.extended()).isTrue();
+    assertThat(node().remaining()).isLessThanOrEqualTo(before.plus(brief));
+    assertThat(node().token()).isEqualTo(first.token());
+  }
+
+  @Test
   final void extend_byAnotherOwner_isLostAndChangesNothing() {
     String owner = newOwner();
     LeaseReply first = granted(store, owner);
@@ -377,6 +400,92 @@ public abstract class LeaseStoreTck {
   @Test
   final void release_neverAcquired_isFalse() {
     assertThat(release(store, newOwner())).isFalse();
+  }
+
+  // ---- minimum hold
+
+  /**
+   * A lock whose timers run only when the test advances its clock. The store keeps its own time.
+   */
+  private final class Client {
+    final VirtualEnvironment clock = new VirtualEnvironment(random.nextLong());
+    final LeaseLock lock;
+
+    Client() {
+      LeaseStore own = open();
+      lock =
+          LeaseLock.newBuilder()
+              .environment(clock)
+              .commandTimeout(Duration.ofMinutes(10))
+              .store((environment, options) -> own)
+              .build();
+    }
+
+    <T> T await(CompletableFuture<T> future) {
+      harness.awaitUntil(
+          "an answer from the lock",
+          () -> {
+            clock.run();
+            return future.isDone();
+          });
+      return future.join();
+    }
+
+    CompletableFuture<Optional<Lease>> acquire(LeaseOptions options) {
+      return lock.tryAcquireAsync(name, options.leaseTime(Duration.ofMillis(longMillis)));
+    }
+
+    void runBriefJob(Duration hold) {
+      Lease lease = await(acquire(LeaseOptions.defaults().holdAtLeast(hold))).orElseThrow();
+      assertThat(await(lease.releaseAsync())).isEqualTo(LeaseOutcome.RELEASED);
+    }
+  }
+
+  /** The store's own expiry comes much later here, as it does after a restart or a failover. */
+  @Test
+  final void minimumHold_overByItsHoldersClock_endsAndWakesTheWaiter() {
+    Duration hold = Duration.ofMillis(longMillis);
+    Client holder = new Client();
+    Client waiter = new Client();
+    holder.runBriefJob(hold);
+    var waiting = waiter.acquire(LeaseOptions.defaults().waitTime(hold));
+
+    holder.clock.advance(hold.minusMillis(1));
+    assertThat(acquire(store, name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
+    holder.clock.advance(Duration.ofMillis(1));
+
+    assertThat(waiter.await(waiting)).isPresent();
+  }
+
+  @Test
+  final void minimumHold_ofAProcessThatHasExited_endsAndNotEarly() {
+    Duration hold = harness.shortLease().multipliedBy(3);
+    if (!(store instanceof LeaseExpiry)) {
+      // Such a store cannot shorten a lease.
+      longMillis = hold.toMillis();
+    }
+    Client holder = new Client();
+    long before = System.nanoTime();
+    holder.runBriefJob(hold);
+
+    // Its timers never run.
+    acquireInTime(store);
+
+    if (harness.isRealTime()) {
+      assertThat(System.nanoTime() - before).isGreaterThan(hold.toNanos() * 98 / 100);
+    }
+  }
+
+  @Test
+  final void minimumHold_ofAnotherOwner_changesNothing() {
+    String owner = newOwner();
+    granted(store, owner);
+
+    if (store instanceof LeaseExpiry expiry) {
+      assertThat(harness.await(expiry.expireAfter(name, newOwner(), 1))).isFalse();
+      assertThat(node().remaining()).isGreaterThan(Duration.ofMillis(longMillis / 2));
+    }
+    assertThat(release(store, owner)).isTrue();
   }
 
   // ---- hints

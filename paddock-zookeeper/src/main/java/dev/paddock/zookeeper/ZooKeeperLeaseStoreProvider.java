@@ -8,8 +8,8 @@ import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.LeaseStoreProvider;
 
 /**
- * Opens {@code zookeeper://} URIs for {@link dev.paddock.LeaseLock#connect(String)}, as {@link
- * ZooKeeperLeases#connect(String)} does. Stateless.
+ * Lets {@link dev.paddock.LeaseLock#connect(String)} open {@code zookeeper://} URIs. Applications
+ * use {@link ZooKeeperLeases} instead of this class.
  *
  * @since 0.1.0
  */

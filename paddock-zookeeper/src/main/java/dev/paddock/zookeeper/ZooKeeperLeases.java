@@ -12,32 +12,32 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 
 /**
- * Leases on ZooKeeper (3.5 or later), reached through Curator: for where two holders would do
- * damage.
+ * Distributed locks on ZooKeeper 3.5 or later, for work where two holders would do damage.
  *
- * <p>Guaranteed: as long as a majority of the ensemble keeps its data and its monotonic clocks run
- * at rates within one per cent of this process's, two leases of a name never overlap within their
- * validity, whatever servers crash, are paused or cut off. The fencing token is the transaction
- * that created the lease's node (czxid): it grows over the whole ensemble. Not guaranteed: that a
- * holder whose lease is over has stopped; only a resource that compares tokens closes that gap.
+ * <pre>{@code
+ * LeaseLock lock = LeaseLock.newBuilder().store(ZooKeeperLeases.using(curator)).build();
+ * }</pre>
  *
- * <p>Each lease is one ephemeral node, {@code paddock/leases/<name>}. ZooKeeper frees it when the
- * session ends, which knows nothing of the lease's own time: this store ends it when that time is
- * over, and a holder that died is followed when its session has timed out. <b>A lease may last half
- * of the session time-out at most</b>: 15 seconds with the 30 seconds that {@link #connect} asks
- * for, and by ZooKeeper's own defaults 20 seconds at the very most. For longer work have the lease
- * renewed, see {@link dev.paddock.LeaseOptions#renewFor}; the default {@code leaseTime} of 30
- * seconds is covered by renewal. The shortest lease is 100 ms.
+ * <p>A lock never has two valid leases, even if servers crash, pause or are partitioned. This
+ * requires that a majority of the ensemble keep their data, and that their clocks run within 1% of
+ * this process's rate. A holder may still be running after its lease has ended, so pass the fencing
+ * token to the resource. The token is the czxid of the lock's node.
  *
- * <p>When ZooKeeper is slow, without a majority or out of reach, operations fail within a few
- * command time-outs, at once while there is no connection; the holder of a lease is told before its
- * validity ends, and at once when its session is lost. A new session never takes over a lease of an
- * old one.
+ * <p>Each lease is the ephemeral node {@code paddock/leases/<name>}. The holder's process deletes
+ * the node when the lease ends. If that process dies, others wait until its session times out.
  *
- * <p>Closing a lock does not free leases that are held: the session is left to time out.
+ * <p>An explicit {@code leaseTime} must be between 100 ms and <b>half the session timeout</b>,
+ * which gives 15 seconds with {@link #connect}. For longer work, use {@link
+ * dev.paddock.LeaseOptions#renewFor}. The default lease time of 30 seconds is covered by renewal.
  *
- * <p>The factories connect when {@link dev.paddock.LeaseLock.Builder#build()} opens them, and can
- * be opened more than once. They are thread-safe, and their {@code toString} shows no credentials.
+ * <p>If ZooKeeper is slow or has no quorum, operations fail within three command timeouts. Without
+ * a connection they fail immediately. A holder is notified before its lease ends, or as soon as its
+ * session is lost. A new session never takes over the leases of an old one.
+ *
+ * <p>Closing a lock does not release its leases.
+ *
+ * <p>The factories connect in {@link dev.paddock.LeaseLock.Builder#build()} and can be used for
+ * several locks. They are thread-safe, and their {@code toString} shows no credentials.
  *
  * @since 0.1.0
  */
@@ -45,32 +45,28 @@ public final class ZooKeeperLeases {
   private ZooKeeperLeases() {}
 
   /**
-   * Starts a client with a session of its own for each store, and closes it with the store. It asks
-   * for a session time-out of 30 seconds.
+   * Returns a factory that creates its own Curator client for each lock, and closes it with the
+   * lock. The client asks for a session timeout of 30 seconds.
    *
-   * @param uri {@code zookeeper://user:password@host:2181,host:2181/path}. The path, under which
-   *     the nodes are made, is made too if it is missing. User and password, for the scheme {@code
-   *     digest}, may be left out, and so may the path and a port, which is 2181 then; special
-   *     characters of user and password are percent-encoded. With a user, nodes can be used by that
-   *     user only
+   * @param uri {@code zookeeper://user:password@host:2181,host:2181/path}. The optional path is the
+   *     parent of Paddock's nodes, and is created if it is missing. Credentials are optional and
+   *     percent-encoded; they use the {@code digest} scheme and restrict the nodes to that user.
+   *     The port defaults to 2181.
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */
   public static LeaseStoreFactory connect(String uri) {
     return connect(uri, UnaryOperator.identity());
   }
 
   /**
-   * As {@link #connect(String)}, with options of the client.
+   * Like {@link #connect(String)}, but lets you configure the Curator client.
    *
    * @param uri as for {@link #connect(String)}
-   * @param options changes the client's options, once for each store: session time-out, rights, TLS
-   *     (which needs Netty on the class path). Time-outs of operations are those of {@link
-   *     dev.paddock.LeaseLock.Builder}
+   * @param options sets the session timeout, ACLs or TLS, once for each lock. Set command and
+   *     connect timeouts on {@link dev.paddock.LeaseLock.Builder} instead.
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message contains no credentials
    */
   public static LeaseStoreFactory connect(
       String uri, UnaryOperator<CuratorFrameworkFactory.Builder> options) {
@@ -79,11 +75,11 @@ public final class ZooKeeperLeases {
   }
 
   /**
-   * Uses the application's own client, its session, namespace and rights. The client is never
-   * closed. Leases that are held when the lock is closed are freed at the end of their time, as
-   * long as the client is open.
+   * Returns a factory that uses your own client, with its session, namespace and ACLs. Paddock
+   * never closes the client. Leases that are still held when the lock is closed are freed when
+   * their time is up, provided the client is still open.
    *
-   * @param client the client, started
+   * @param client a started client
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    */
   public static LeaseStoreFactory using(CuratorFramework client) {

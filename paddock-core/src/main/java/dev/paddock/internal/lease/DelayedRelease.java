@@ -6,13 +6,23 @@ package dev.paddock.internal.lease;
 
 import dev.paddock.spi.LeaseExpiry;
 import dev.paddock.spi.LeaseExtension;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps a lease in the store after its holder has finished, until the minimum hold is over. */
 final class DelayedRelease {
+  /*
+   * The hold ends with an ordinary release, because a store's own expiry can be late and notifies
+   * nobody. Until then the store is asked to keep the lease: by setting its expiry if the store can,
+   * so that the hold outlives this process, and otherwise by renewal. One step runs at a time.
+   */
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-  private static final long RETRY_NANOS = 1_000_000_000L;
+  private static final long RETRY_NANOS_MIN = 20_000_000L;
+  private static final long RETRY_NANOS_MAX = 1_000_000_000L;
+
+  /** Further holds are left to the store's expiry, so that long holds cannot fill the heap. */
+  private static final int TRACKED_MAX = 10_000;
 
   private final LeaseEngine engine;
   private final String name;
@@ -20,8 +30,13 @@ final class DelayedRelease {
   private final long token;
   private final long untilNanos;
 
+  /** How long the final release is retried. */
+  private final long retryNanos;
+
   /** Until when the store is known to keep the lease. */
   private volatile long coveredNanos;
+
+  private volatile boolean warned;
 
   DelayedRelease(
       LeaseEngine engine,
@@ -29,81 +44,101 @@ final class DelayedRelease {
       String owner,
       long token,
       long coveredNanos,
-      long untilNanos) {
+      long untilNanos,
+      long retryNanos) {
     this.engine = engine;
     this.name = name;
     this.owner = owner;
     this.token = token;
     this.coveredNanos = coveredNanos;
     this.untilNanos = untilNanos;
+    this.retryNanos = retryNanos;
   }
 
   /** Takes the next step, and reports whether the lease was still ours; null if unknown. */
   void step(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
     if (untilNanos - now <= 0 || engine.isClosed()) {
-      engine.delayed().remove(this);
-      engine.release(name, owner, Math.max(0, coveredNanos - now) + RETRY_NANOS, then);
+      release(then);
       return;
     }
     engine.delayed().add(this);
-    long millis = (untilNanos - now + 999_999) / 1_000_000L;
-    if (engine.store() instanceof LeaseExpiry store) {
-      engine
-          .gateway()
-          .<Boolean>call(
-              "RELEASE",
-              name,
-              () -> store.expireAfter(name, owner, millis),
-              (kept, error) -> {
-                if (kept == null) {
-                  scheduleNext(RETRY_NANOS);
-                } else {
-                  engine.delayed().remove(this);
-                }
-                then.accept(kept);
-              },
-              null);
-    } else {
-      renew(now, LeaseTerms.stepMillis(millis, engine.store()), then);
-    }
-  }
-
-  private void renew(long sentNanos, long millis, Consumer<@Nullable Boolean> then) {
+    long leftMillis = (untilNanos - now + 999_999) / 1_000_000L;
+    boolean expires = engine.store() instanceof LeaseExpiry;
+    long millis = expires ? leftMillis : LeaseTerms.stepMillis(leftMillis, engine.store());
     engine
         .gateway()
         .<LeaseExtension>call(
-            "EXTEND",
+            expires ? "RELEASE" : "EXTEND",
             name,
-            () -> engine.store().extend(name, owner, token, millis),
+            () -> keepFor(millis),
             (reply, error) -> {
               if (reply == null) {
-                scheduleNext(Math.min(RETRY_NANOS, millis * 1_000_000L / 6));
+                retry();
               } else if (reply.extended()) {
-                coveredNanos = sentNanos + millis * 1_000_000L;
-                scheduleNext(
-                    untilNanos - coveredNanos <= 0
-                        ? Long.MAX_VALUE
-                        : reply.millis() * 1_000_000L / 3);
+                onKept(now + millis * 1_000_000L, reply.millis(), expires);
               } else {
-                abandon("the store lost it");
+                warnIfEarly(engine.env().nanoTime(), "the store lost it");
+                // A minority of the servers may still have it.
+                release(released -> {});
               }
               then.accept(reply == null ? null : reply.extended());
             },
             null);
   }
 
-  private void scheduleNext(long delayNanos) {
-    long now = engine.env().nanoTime();
-    if (coveredNanos - now <= 0) {
-      abandon("the store is unreachable");
+  private CompletionStage<LeaseExtension> keepFor(long millis) {
+    return engine.store() instanceof LeaseExpiry store
+        ? store
+            .expireAfter(name, owner, millis)
+            .thenApply(kept -> kept ? new LeaseExtension(true, millis) : LeaseExtension.LOST)
+        : engine.store().extend(name, owner, token, millis);
+  }
+
+  private void onKept(long keptUntilNanos, long grantedMillis, boolean expires) {
+    coveredNanos = keptUntilNanos;
+    long longestMillis = engine.store().leaseTimeMax().toMillis();
+    if (untilNanos - keptUntilNanos > 0) {
+      stepAfter(grantedMillis * 1_000_000L / 3);
+    } else if (expires && engine.delayed().size() > TRACKED_MAX) {
+      engine.delayed().remove(this);
+    } else if (grantedMillis > longestMillis) {
+      // Repeating the request brings the lease back to Redlock servers that have restarted.
+      stepAfter(longestMillis * 1_000_000L / 3);
     } else {
-      engine.schedule(() -> step(kept -> {}), Math.min(delayNanos, untilNanos - now));
+      stepAfter(Long.MAX_VALUE);
     }
   }
 
-  void abandon(String reason) {
-    if (engine.delayed().remove(this) && untilNanos - coveredNanos > 0) {
+  private void retry() {
+    long now = engine.env().nanoTime();
+    long leftNanos = coveredNanos - now;
+    if (leftNanos <= 0) {
+      warnIfEarly(now, "the store is unreachable");
+      stepAfter(RETRY_NANOS_MAX);
+    } else {
+      stepAfter(Math.max(RETRY_NANOS_MIN, Math.min(RETRY_NANOS_MAX, leftNanos / 6)));
+    }
+  }
+
+  private void stepAfter(long delayNanos) {
+    engine.schedule(
+        () -> step(kept -> {}), Math.min(delayNanos, untilNanos - engine.env().nanoTime()));
+  }
+
+  private void release(Consumer<@Nullable Boolean> then) {
+    engine.delayed().remove(this);
+    engine.releaseOrPass(new LeaseEngine.Release(name, owner, retryNanos, then));
+  }
+
+  /** Leaves the rest of the hold to the store. */
+  void onClose() {
+    warnIfEarly(coveredNanos, "the lock was closed");
+  }
+
+  private void warnIfEarly(long endNanos, String reason) {
+    if (untilNanos - endNanos > 0 && !warned) {
+      warned = true;
       LOGGER.log(
           System.Logger.Level.WARNING,
           "Lease {0} may become free before its minimum hold time is over: {1}",

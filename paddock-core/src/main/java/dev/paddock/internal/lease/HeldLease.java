@@ -52,8 +52,7 @@ final class HeldLease implements Lease {
   private final String owner;
   private final long token;
   private final long storeToken;
-  private final long wantedMillis;
-  private final long leaseMillis;
+  private final long leaseTimeMillis;
   private final long marginNanos;
   private final long acquiredNanos;
   private final long holdAtLeastNanos;
@@ -83,13 +82,14 @@ final class HeldLease implements Lease {
     this.owner = grant.owner();
     this.storeToken = grant.token();
     this.token = engine.identity().tokenBase() + storeToken;
-    this.wantedMillis = LeaseTerms.wantedMillis(options);
-    this.leaseMillis = LeaseTerms.stepMillis(wantedMillis, engine.store());
-    this.marginNanos = Math.min(leaseMillis * 100_000L, 100_000_000L);
+    this.leaseTimeMillis = Limits.millisRoundedUp(options.leaseTime());
+    this.marginNanos =
+        Math.min(LeaseTerms.stepMillis(leaseTimeMillis, engine.store()) * 100_000L, 100_000_000L);
     this.acquiredNanos = env.nanoTime();
     this.holdAtLeastNanos = options.holdAtLeast().toNanos();
     Duration renewFor = options.holdTimeMax();
-    this.promised = wantedMillis > leaseMillis;
+    long wantedMillis = LeaseTerms.wantedMillis(options);
+    this.promised = wantedMillis > LeaseTerms.stepMillis(wantedMillis, engine.store());
     this.renewing = renewFor != null || promised;
     this.holdUntilNanos =
         grant.sentNanos()
@@ -130,8 +130,22 @@ final class HeldLease implements Lease {
     }
   }
 
+  private long holdLeftNanos(long now) {
+    return holdAtLeastNanos - (now - acquiredNanos);
+  }
+
+  /** How long an extension should last: the lease time, or what is left of the minimum hold. */
+  private long wantedMillis() {
+    return Math.max(leaseTimeMillis, (holdLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
+  }
+
+  /** The part of {@link #wantedMillis} that the store grants in one step. */
+  private long leaseMillis() {
+    return LeaseTerms.stepMillis(wantedMillis(), engine.store());
+  }
+
   private long thirdNanos() {
-    return leaseMillis * 1_000_000L / 3;
+    return leaseMillis() * 1_000_000L / 3;
   }
 
   private void armLossTimer() {
@@ -167,7 +181,7 @@ final class HeldLease implements Lease {
     lock.lock();
     try {
       long until = renewing ? holdUntilNanos : validUntilNanos;
-      return Math.max(1, Math.min(leaseMillis, (until - env.nanoTime()) / 1_000_000L));
+      return Math.max(1, Math.min(leaseMillis(), (until - env.nanoTime()) / 1_000_000L));
     } finally {
       lock.unlock();
     }
@@ -185,6 +199,7 @@ final class HeldLease implements Lease {
   /** Whether the validity reaches the end of renewal, apart from the allowance for clock drift. */
   private boolean isCovered() {
     // renewFor is an upper bound, which need not be reached as closely as a promised time.
+    long leaseMillis = leaseMillis();
     long slackNanos = promised ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
     return holdUntilNanos - validUntilNanos < slackNanos;
   }
@@ -396,6 +411,8 @@ final class HeldLease implements Lease {
 
   @Override
   public CompletableFuture<ExtensionOutcome> extendAsync() {
+    long wantedMillis = wantedMillis();
+    long leaseMillis = LeaseTerms.stepMillis(wantedMillis, engine.store());
     if (wantedMillis > leaseMillis) {
       return extendAsync(Duration.ofMillis(wantedMillis));
     }
@@ -483,10 +500,7 @@ final class HeldLease implements Lease {
   @Override
   public CompletableFuture<LeaseOutcome> releaseAfter(Duration delay) {
     long now = env.nanoTime();
-    long delayNanos =
-        Math.max(
-            LeaseTerms.checked(delay, "delay", 0).toNanos(),
-            holdAtLeastNanos - (now - acquiredNanos));
+    long delayNanos = Math.max(LeaseTerms.checked(delay, "delay", 0).toNanos(), holdLeftNanos(now));
     return releaseAt(now, delayNanos);
   }
 
@@ -536,13 +550,17 @@ final class HeldLease implements Lease {
                               ? LeaseOutcome.RELEASED
                               : hasRunOut() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
                   leftNanos);
-      if (delayNanos > 0 && !over) {
-        new DelayedRelease(engine, name, owner, storeToken, now + leftNanos, now + delayNanos)
+      // The longest TTL that the lease may have counts, because etcd restarts it after an outage.
+      long retryNanos =
+          Math.max(leftNanos, Math.max(delayNanos, holdAtLeastNanos))
+              + engine.gateway().patienceMillis() * 1_000_000L;
+      // Even if the validity is over: the store keeps a lease slightly longer, as the hold may.
+      if (delayNanos > 0) {
+        new DelayedRelease(
+                engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)
             .step(then);
       } else {
-        engine.releaseOrPass(
-            new LeaseEngine.Release(
-                name, owner, leftNanos + engine.gateway().patienceMillis() * 1_000_000L, then));
+        engine.releaseOrPass(new LeaseEngine.Release(name, owner, retryNanos, then));
       }
     }
     return result.copy();

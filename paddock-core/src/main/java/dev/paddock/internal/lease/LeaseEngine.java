@@ -641,7 +641,7 @@ public final class LeaseEngine {
     held.stream()
         .sorted(Comparator.comparingLong(HeldLease::fencingToken))
         .forEach(lease -> lease.lose(LeaseEvent.LossReason.CLOSED));
-    delayed.forEach(release -> release.abandon("the lock was closed"));
+    delayed.forEach(DelayedRelease::onClose);
     deadlines.expireAll();
     store().close();
     env.close();

@@ -215,6 +215,8 @@ final class LeaseQueue {
       again = !othersAnnounced && subscription != null && localHolder == null;
     } else {
       othersAnnounced = error == null;
+      // A failed handover was followed by releases, of which nobody may be notified.
+      again |= passing && error != null;
       if (waiter.timeUp && waiters.contains(waiter)) {
         giveUp(waiter);
       }

@@ -27,7 +27,7 @@ public final class LeaseTerms {
     return value;
   }
 
-  /** How long the lease should last. It covers the minimum hold, in case the holder crashes. */
+  /** How long a new lease should last. It covers the minimum hold, in case the holder crashes. */
   static long wantedMillis(LeaseOptions options) {
     return Math.max(
         Limits.millisRoundedUp(options.leaseTime()), Limits.millisRoundedUp(options.holdAtLeast()));

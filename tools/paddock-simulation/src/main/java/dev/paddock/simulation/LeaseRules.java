@@ -10,6 +10,7 @@ import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.KeyState;
 import dev.paddock.testkit.RedisRequest;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** What one server may do with one lease, by a book of its own. */
@@ -17,7 +18,7 @@ final class LeaseRules {
   private final World world;
   private final InMemoryRedis server;
   private final StoreKey key;
-  private final long ttlMaxMillis;
+  private final ToLongFunction<String> ttlMaxMillis;
   private final boolean single;
   private @Nullable KeyState before;
   private @Nullable String holder;
@@ -29,9 +30,15 @@ final class LeaseRules {
   /**
    * Makes the book.
    *
+   * @param ttlMaxMillis the longest TTL that an owner's lease may have
    * @param single whether this server alone grants leases, and so its tokens are the lease's
    */
-  LeaseRules(World world, InMemoryRedis server, StoreKey key, long ttlMaxMillis, boolean single) {
+  LeaseRules(
+      World world,
+      InMemoryRedis server,
+      StoreKey key,
+      ToLongFunction<String> ttlMaxMillis,
+      boolean single) {
     this.world = world;
     this.server = server;
     this.key = key;
@@ -77,7 +84,8 @@ final class LeaseRules {
     KeyState after = server.state(key);
     long now = server.clockMillis();
     if (after != null
-        && (after.ttlMillis() < 0 || (after.ttlMillis() > ttlMaxMillis && !stepped))) {
+        && (after.ttlMillis() < 0
+            || (after.ttlMillis() > ttlMaxMillis.applyAsLong(owner(after)) && !stepped))) {
       world.violate(
           Invariant.I7, name + " left the lease with a TTL of " + after.ttlMillis() + " ms");
     }
@@ -121,6 +129,10 @@ final class LeaseRules {
             Invariant.I5, "an extension of " + shown(owner) + " made a lease that was gone");
       }
       if (status.equals("EXTENDED") && owner.equals(holder) && after != null) {
+        deadlineMillis = now + after.ttlMillis();
+      }
+    } else if (name.equals("LEASE_EXPIRE")) {
+      if (owner.equals(holder) && status.equals("RELEASED") && after != null) {
         deadlineMillis = now + after.ttlMillis();
       }
     } else if (name.endsWith("_RELEASE")) {

@@ -12,6 +12,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseOutcome;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.redis.RedisReplyException;
@@ -97,6 +98,7 @@ final class LeaseWorld extends World {
   private final List<Attempt> attempts = new ArrayList<>();
   private final List<LeaseRules> rules = new ArrayList<>();
   private final Set<Long> tokens = new HashSet<>();
+  private final Map<String, Long> releaseDelays = new HashMap<>();
   private final List<Linearizability.Operation<Register>> registerHistory = new ArrayList<>();
   private final List<Linearizability.Operation<String>> leaseHistory = new ArrayList<>();
   private @Nullable StoreKey fence;
@@ -106,6 +108,7 @@ final class LeaseWorld extends World {
   private int intended;
   private int values;
   private long brokenNanos = -1;
+  private long forgotNanos = -1;
 
   private LeaseWorld(
       long seed, Plan plan, SplittableRandom random, boolean traced, boolean redlock, int nodes) {
@@ -123,7 +126,11 @@ final class LeaseWorld extends World {
   }
 
   private LeaseRules rules(int index, StoreKey key) {
-    return new LeaseRules(this, servers.get(index), key, LONGEST.toMillis(), !redlock);
+    return new LeaseRules(this, servers.get(index), key, this::ttlMaxMillis, !redlock);
+  }
+
+  private long ttlMaxMillis(String owner) {
+    return Math.max(LONGEST.toMillis(), releaseDelays.getOrDefault(owner, 0L));
   }
 
   static World single(long seed, UnaryOperator<Plan> cut, boolean traced) {
@@ -205,6 +212,7 @@ final class LeaseWorld extends World {
     private @Nullable Wire resource;
     @Nullable LeaseLock lock;
     int intended;
+    long greatestToken;
 
     Member(int slot) {
       this.slot = slot;
@@ -309,6 +317,12 @@ final class LeaseWorld extends World {
     boolean told;
     boolean released;
     long validNanos;
+    long releasedNanos;
+
+    /** Until when its minimum hold lasts at least, and whether the store has confirmed that. */
+    long holdEndNanos;
+
+    boolean holdConfirmed;
     private long validUntilClock;
 
     Held(Member process, Lease lease, long beganFrozen) {
@@ -350,11 +364,15 @@ final class LeaseWorld extends World {
     final long beganClock;
     final long beganFrozen;
     final long before = greatestReturned;
+    final long ownBefore;
+    final Duration hold;
     int answers;
 
-    Attempt(Member process, Duration waitTime) {
+    Attempt(Member process, LeaseOptions options) {
       this.process = process;
-      this.waitTime = waitTime;
+      this.waitTime = options.waitTime();
+      this.hold = options.holdAtLeast();
+      this.ownBefore = process.greatestToken;
       this.beganClock = process.machine.nanoTime();
       this.beganFrozen = process.machine.frozenNanos();
       attempts.add(this);
@@ -399,7 +417,9 @@ final class LeaseWorld extends World {
       grants++;
       Held mine = new Held(process, lease, beganFrozen);
       mine.promised = beganNanos > brokenNanos;
+      mine.holdEndNanos = beganNanos + withoutDrift(hold);
       for (Held other : held) {
+        checkHoldIsOver(other, mine);
         if (other.promised
             && mine.promised
             && other.isAlive()
@@ -425,6 +445,10 @@ final class LeaseWorld extends World {
       if (certain && token <= before) {
         violate(Invariant.I3, "token " + token + " after " + before + " had been returned");
       }
+      if (token <= ownBefore) {
+        violate(Invariant.I3, process.name + " got token " + token + " after " + ownBefore);
+      }
+      process.greatestToken = Math.max(process.greatestToken, token);
       greatestReturned = Math.max(greatestReturned, token);
       held.add(mine);
       alive.add(mine);
@@ -435,6 +459,31 @@ final class LeaseWorld extends World {
               beganNanos,
               clockwork.now(),
               (state, open) -> state.isEmpty() ? lease.uniqueId() : null));
+    }
+  }
+
+  private static long withoutDrift(Duration hold) {
+    return hold.toNanos() * 99 / 100 - 2_000_000;
+  }
+
+  private void checkHoldIsOver(Held earlier, Held next) {
+    long earlyNanos = earlier.holdEndNanos - clockwork.now();
+    // A Redlock server that forgot a hold votes again after the longest lease.
+    boolean forgotten =
+        forgotNanos >= 0 && clockwork.now() - earlier.releasedNanos > withoutDrift(LONGEST);
+    if (earlier.holdConfirmed
+        && earlier.promised
+        && next.promised
+        && next.lease.isValid()
+        && earlyNanos > 0
+        && !(redlock && forgotten)) {
+      violate(
+          Invariant.I21,
+          "the minimum hold of "
+              + earlier.lease.fencingToken()
+              + " ended "
+              + earlyNanos / 1_000_000
+              + " ms early");
     }
   }
 
@@ -592,6 +641,7 @@ final class LeaseWorld extends World {
     if (book != null) {
       book.forgot();
     }
+    forgotNanos = clockwork.now();
     if (!redlock) {
       breakPromises();
     }
@@ -666,6 +716,9 @@ final class LeaseWorld extends World {
                 step.amount() % 3 == 0
                     ? Duration.ZERO
                     : Duration.ofMillis(random.nextInt(1, 1_500)));
+    if (step.amount() % 5 == 0) {
+      options = options.holdAtLeast(Duration.ofMillis(random.nextInt(1, 1_500)));
+    }
     return step.amount() % 2 == 0 ? options.renewFor(Duration.ofSeconds(3)) : options;
   }
 
@@ -690,8 +743,10 @@ final class LeaseWorld extends World {
                 + options.leaseTime().toMillis()
                 + " ms, waiting "
                 + options.waitTime().toMillis()
+                + ", holding at least "
+                + options.holdAtLeast().toMillis()
                 + (options.holdTimeMax() == null ? "" : ", renewed"));
-    Attempt attempt = new Attempt(process, options.waitTime());
+    Attempt attempt = new Attempt(process, options);
     lock.tryAcquireAsync(NAME, options)
         .whenComplete(
             (lease, error) -> {
@@ -711,7 +766,9 @@ final class LeaseWorld extends World {
     }
     if (orderly || random.nextInt(4) > 0) {
       long delay = Duration.ofMillis(random.nextInt(1, orderly ? 100 : 1_500)).toNanos();
-      intend(process, delay, () -> release(process, lease));
+      // Some holds are shorter than a round trip, and some longer than the longest lease.
+      long holdMillis = random.nextInt(8) == 0 ? (long) Math.pow(3_000, random.nextDouble()) : 0;
+      intend(process, delay, () -> release(process, lease, Duration.ofMillis(holdMillis)));
     } else if (random.nextBoolean()) {
       intend(
           process,
@@ -735,17 +792,21 @@ final class LeaseWorld extends World {
         delayNanos);
   }
 
-  private void release(Member process, Lease lease) {
-    for (Held mine : held) {
-      if (mine.lease.equals(lease)) {
-        mine.released = true;
-      }
-    }
-    trace.add(process.name, process.machine, () -> "releases " + lease.fencingToken());
+  private void release(Member process, Lease lease, Duration delay) {
+    Held mine = held.stream().filter(each -> each.lease.equals(lease)).findFirst().orElseThrow();
+    mine.released = true;
+    mine.releasedNanos = clockwork.now();
+    mine.holdEndNanos = Math.max(mine.holdEndNanos, clockwork.now() + withoutDrift(delay));
+    releaseDelays.put(lease.uniqueId(), delay.toMillis());
+    trace.add(
+        process.name,
+        process.machine,
+        () -> "releases " + lease.fencingToken() + " after " + delay.toMillis() + " ms");
     lease
-        .releaseAsync()
+        .releaseAfter(delay)
         .whenComplete(
             (outcome, error) -> {
+              mine.holdConfirmed = outcome == LeaseOutcome.RELEASED;
               if (error != null) {
                 violate(Invariant.I13, "a release failed with " + error);
               }
@@ -841,6 +902,9 @@ final class LeaseWorld extends World {
     }
     checkAcquirable();
     if (!isOver()) {
+      checkHoldEndsOnTime();
+    }
+    if (!isOver()) {
       checkAtRest();
     }
     if (!isOver()) {
@@ -859,25 +923,54 @@ final class LeaseWorld extends World {
 
   private void checkAcquirable() {
     for (Member process : processes) {
-      Duration patience = LONGEST.multipliedBy(3);
-      Attempt attempt = new Attempt(process, patience);
-      boolean[] got = {false};
-      process
-          .opened()
-          .tryAcquireAsync(
-              NAME, LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).waitTime(patience))
-          .whenComplete(
-              (lease, error) -> {
-                attempt.onAnswer(lease, error);
-                if (lease != null && lease.isPresent()) {
-                  got[0] = true;
-                  release(process, lease.get());
-                }
-              });
-      if (!within(Duration.ofSeconds(30), () -> attempt.answers > 0) || !got[0]) {
+      CompletableFuture<Lease> granted = acquirePatiently(process);
+      granted.thenAccept(lease -> release(process, lease, Duration.ZERO));
+      if (!within(Duration.ofSeconds(30), granted::isDone)) {
         violate(Invariant.I6, process.name + " gets no lease although all is well");
         return;
       }
+    }
+  }
+
+  /** Completes only if the lease is granted. */
+  private CompletableFuture<Lease> acquirePatiently(Member process) {
+    LeaseOptions options =
+        LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).waitTime(LONGEST.multipliedBy(3));
+    Attempt attempt = new Attempt(process, options);
+    CompletableFuture<Lease> granted = new CompletableFuture<>();
+    process
+        .opened()
+        .tryAcquireAsync(NAME, options)
+        .whenComplete(
+            (lease, error) -> {
+              attempt.onAnswer(lease, error);
+              if (lease != null) {
+                lease.ifPresent(granted::complete);
+              }
+            });
+    return granted;
+  }
+
+  /** A waiter starts at the end of a short hold, well before its next poll or the lease's end. */
+  private void checkHoldEndsOnTime() {
+    // Delayed and duplicated messages have arrived by then.
+    within(Duration.ofSeconds(5), () -> false);
+    Member holder = processes[0];
+    Member waiter = processes[random.nextInt(PROCESSES)];
+    CompletableFuture<Lease> first = acquirePatiently(holder);
+    if (!within(Duration.ofSeconds(30), first::isDone)) {
+      violate(Invariant.I6, holder.name + " gets no lease although all is well");
+      return;
+    }
+    CompletableFuture<Lease> next = acquirePatiently(waiter);
+    next.thenAccept(lease -> release(waiter, lease, Duration.ZERO));
+    within(Duration.ofMillis(20), () -> false);
+    Duration hold = Duration.ofMillis((long) Math.pow(200, random.nextDouble()));
+    release(holder, first.join(), hold);
+    if (!within(hold.plusMillis(300), next::isDone)) {
+      violate(
+          Invariant.I21,
+          waiter.name + " still waits 300 ms after a hold of " + hold.toMillis() + " ms");
     }
   }
 

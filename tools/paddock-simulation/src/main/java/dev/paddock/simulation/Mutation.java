@@ -205,6 +205,27 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "if not granted or granted < least then",
             "if not granted then"),
         of(
+            "token-below-the-seen",
+            "a token may be lower than one that its client has seen",
+            REDIS + "lease_acquire.lua",
+            Worlds.LEASE,
+            "ARGV[9] or ''",
+            "''"),
+        of(
+            "hold-ends-early",
+            "a minimum hold is kept for half of its time",
+            ENGINE + "lease/HeldLease.java",
+            Worlds.REDLOCK,
+            "now + delayNanos,",
+            "now + delayNanos / 2,"),
+        of(
+            "hold-ends-unnoticed",
+            "waiters are not notified when a minimum hold shortens the lease",
+            REDIS + "lease_expire.lua",
+            Worlds.LEASE,
+            "if shortens and held.awaited then",
+            "if false then"),
+        of(
             "counted-from-the-reply",
             "a lease's validity is counted from the reply, not from before the request",
             ENGINE + "lease/LeaseEngine.java",

@@ -1,0 +1,114 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import dev.paddock.spi.Environment;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks which etcd lease a held key is on, and how long the key must live. Thread-safe. */
+final class KeyTtl {
+  /*
+   * A keep-alive always restores the full TTL of an etcd lease. For any other duration the key moves to
+   * a new etcd lease, which could cut short what a concurrent extension promises. Two rules prevent it:
+   *
+   * - Every extension is recorded before it is sent, and a move covers all recorded ones. A move reads
+   *   the key first and applies only to that revision, so it cannot undo a move that began later.
+   * - Until the latest move is known to have succeeded, extensions move too, since a keep-alive might go
+   *   to an etcd lease that the key is about to leave.
+   */
+
+  /** A move to an etcd lease of the given length. */
+  record Move(long number, long millis) {}
+
+  private final Environment environment;
+  private final ReentrantLock lock = new ReentrantLock();
+  private long etcdLease;
+  private long askedSeconds;
+  private long promisedNanos;
+  private long moves;
+  private long settledMove;
+  private boolean finished;
+
+  KeyTtl(Environment environment, long etcdLease, long leaseMillis) {
+    this.environment = environment;
+    this.etcdLease = etcdLease;
+    this.askedSeconds = seconds(leaseMillis);
+    this.promisedNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(leaseMillis);
+  }
+
+  static long seconds(long millis) {
+    return (millis + 999) / 1000;
+  }
+
+  /** Returns the etcd lease that the key was last known to be on. */
+  long etcdLease() {
+    lock.lock();
+    try {
+      return etcdLease;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Records an extension, and returns how long the key must live from now. */
+  long promise(long leaseMillis) {
+    lock.lock();
+    try {
+      long now = environment.nanoTime();
+      long nanos = Math.max(promisedNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
+      promisedNanos = now + nanos;
+      return (nanos + 999_999) / 1_000_000;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Returns the etcd lease whose keep-alive makes a recorded extension, or 0 if it needs a move.
+   */
+  long leaseToKeepAlive(long leaseMillis) {
+    lock.lock();
+    try {
+      return settledMove == moves && seconds(leaseMillis) == askedSeconds ? etcdLease : 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Begins a move, after the key has been read. Returns null once the holder has finished. */
+  @Nullable Move beginMove(long leaseMillis) {
+    lock.lock();
+    try {
+      return finished ? null : new Move(++moves, promise(leaseMillis));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void moved(Move move, long newLease) {
+    lock.lock();
+    try {
+      if (move.number() == moves) {
+        settledMove = moves;
+        etcdLease = newLease;
+        askedSeconds = seconds(move.millis());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Keeps extensions in progress from replacing the TTL of a minimum hold. */
+  void finish() {
+    lock.lock();
+    try {
+      finished = true;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

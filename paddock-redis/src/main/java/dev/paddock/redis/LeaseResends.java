@@ -1,0 +1,45 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import dev.paddock.StoreException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a resent release from being reported as a lost lease. After a reconnect, clients resend
+ * commands that had no reply, and the second copy of a release finds its lease gone.
+ */
+final class LeaseResends {
+  private LeaseResends() {}
+
+  /**
+   * Sends a command that ends a lease. If it does not find the lease and the connection has changed
+   * in the meantime, it fails with an unknown outcome.
+   */
+  static <T> CompletionStage<T> send(
+      RedisTransport transport,
+      byte[] key,
+      String name,
+      Supplier<CompletionStage<T>> command,
+      Predicate<T> found) {
+    Object connection = transport.nodeOf(key);
+    return command
+        .get()
+        .thenApply(
+            reply -> {
+              if (!found.test(reply) && !connection.equals(transport.nodeOf(key))) {
+                throw new StoreException(
+                    "RELEASE of the lease "
+                        + name
+                        + ": the connection was lost, and the lease was gone after reconnecting",
+                    null,
+                    true);
+              }
+              return reply;
+            });
+  }
+}
