@@ -98,6 +98,16 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-pool2</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-cache</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
       <optional>true</optional>
@@ -215,7 +225,7 @@
 
   <build>
     <plugins>
-      <!-- Spring Boot 4 has the classes of health in other packages. What is in src/boot3 is compiled against the
+      <!-- Spring Boot 4 has its health and cache classes in other packages. What is in src/boot3 is compiled against the
            oldest line that is supported: with its jars before all others on the class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -241,6 +251,11 @@
                 <artifactItem>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-actuator-autoconfigure</artifactId>
+                  <version>${spring-boot-oldest.version}</version>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-autoconfigure</artifactId>
                   <version>${spring-boot-oldest.version}</version>
                 </artifactItem>
               </artifactItems>
@@ -288,7 +303,7 @@
               <compilerArgs combine.children="append">
                 <!-- The last one counts. -->
                 <arg>--class-path</arg>
-                <arg>${boot3}/spring-boot-actuator.jar${path.separator}${boot3}/spring-boot-actuator-autoconfigure.jar${path.separator}${project.build.outputDirectory}${path.separator}${compile.classpath}</arg>
+                <arg>${boot3}/spring-boot-actuator.jar${path.separator}${boot3}/spring-boot-actuator-autoconfigure.jar${path.separator}${boot3}/spring-boot-autoconfigure.jar${path.separator}${project.build.outputDirectory}${path.separator}${compile.classpath}</arg>
               </compilerArgs>
             </configuration>
           </execution>

@@ -5,21 +5,20 @@
 package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.redis.AdoptedForm;
-import dev.paddock.spi.StoreKey;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.spring.boot.FactoryRoute.CallerThread;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,13 +31,16 @@ import org.springframework.data.redis.util.ByteUtils;
 /** A key that a caller did not find in an adopted cache. */
 @SuppressWarnings("FutureReturnValueIgnored")
 final class AdoptedEntry implements ProtectedEntry {
-  private final WriterRead.Reply miss;
-  private final byte[] key;
+  private static final Duration REPLY_WAIT = Duration.ofSeconds(2);
+
+  private final AdoptedRead read;
+  private final byte @Nullable [] unreadable;
+  private final Object id;
   private final @Nullable Cache springCache;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
   private final Consumer<RuntimeException> putErrors;
-  private volatile @Nullable Claim claim;
-  private volatile boolean impatient;
+
+  private volatile @Nullable AdoptedLoad load;
   private volatile @Nullable Thread callerThread;
 
   AdoptedEntry(
@@ -46,8 +48,9 @@ final class AdoptedEntry implements ProtectedEntry {
       @Nullable Cache springCache,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder,
       Consumer<RuntimeException> putErrors) {
-    this.miss = miss;
-    this.key = miss.writer().engineKey(miss.key());
+    this.read = miss.read();
+    this.unreadable = miss.value();
+    this.id = read.id();
     this.springCache = springCache;
     this.decoder = decoder;
     this.putErrors = putErrors;
@@ -58,42 +61,56 @@ final class AdoptedEntry implements ProtectedEntry {
     callerThread = Thread.currentThread();
   }
 
-  /** Without a prefix, caches of different names share keys, so the name is no part of this. */
   @Override
   public Object id() {
-    return List.of(miss.cache().paddock(), StoreKey.of(key));
+    return id;
   }
 
   @Override
   public dev.paddock.Cache<?, ?> engine() {
-    return miss.cache().engine();
+    return read.cache().engine();
   }
 
   @Override
-  public Executor scope() {
-    return requireNonNull(claim).scope();
+  public @Nullable Grant grant() {
+    AdoptedLoad granted = load;
+    return granted == null ? null : granted.grant();
+  }
+
+  private Claim claim(boolean blocking, @Nullable Duration patience) {
+    return read.cache()
+        .coordinator()
+        .claim(
+            read.writer().engineKey(read.key()),
+            blocking,
+            isUnambiguous() ? unreadable : null,
+            patience);
   }
 
   @Override
   public @Nullable Object get(Supplier<@Nullable Object> loader, @Nullable Duration patience) {
-    Claim mine = claim(patience);
-    try {
-      mine.granted().get();
-    } catch (InterruptedException e) {
-      // The method runs next, and reacts to the interrupt in its own way.
-      Thread.currentThread().interrupt();
-      mine.withdraw();
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
+    CompletableFuture<Claim.Answer> answer;
+    boolean timedOut;
+    try (CallerThread thread = read.writer().route().onCaller()) {
+      answer = claim(true, patience).answer();
+      thread.sendUntil(() -> read.writer().isBackground() || answer.isDone());
+      timedOut = thread.outage() != null;
     }
-    if (!mine.granted().join()) {
-      return answer(mine);
+    Permits.await(answer);
+    if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
+      return answer(answer, patience);
     }
-    mine.loadOnThisThread();
+    AdoptedLoad mine = new AdoptedLoad(read, grant, true, timedOut);
+    load = mine;
     Throwable failure = null;
     try {
-      Cache.ValueWrapper found = storedMeanwhile(mine);
-      return found != null ? found.get() : loader.get();
+      Cache.ValueWrapper found = isUnambiguous() || timedOut ? null : readAgain();
+      if (found == null) {
+        return loader.get();
+      }
+      // The engine cannot see a custom writer's values, so it grants loads of keys that have one.
+      mine.announce();
+      return found.get();
     } catch (Throwable e) {
       failure = e;
       throw e;
@@ -105,115 +122,116 @@ final class AdoptedEntry implements ProtectedEntry {
   @Override
   public CompletableFuture<@Nullable Object> retrieve(
       Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience) {
-    Claim mine = claim(patience);
-    if (Thread.currentThread().equals(callerThread)) {
+    Claim claim;
+    CallerThread thread = read.writer().route().onCaller();
+    try (thread) {
+      claim = claim(false, patience);
+    }
+    CompletableFuture<Claim.Answer> answer = claim.answer();
+    boolean here = Thread.currentThread().equals(callerThread);
+    if (here) {
       // A load that is granted by now runs on this thread, with its thread-locals.
-      mine.awaitReply();
+      Workers.awaitQuietly(CompletableFuture.anyOf(answer, claim.waiting()), REPLY_WAIT);
     }
     CompletableFuture<@Nullable Object> result =
-        mine.granted()
-            .thenCompose(
-                granted ->
-                    granted ? load(mine, loader) : CompletableFuture.completedFuture(answer(mine)))
+        answer
+            .handleAsync(
+                (found, failure) ->
+                    found instanceof Grant grant
+                        ? load(grant, loader)
+                        : CompletableFuture.<@Nullable Object>completedFuture(
+                            answer(answer, patience)),
+                here && answer.isDone() ? Runnable::run : read.cache().coordinator().executor())
+            .thenCompose(loaded -> loaded)
             .copy();
     // A copy, because cancelling the stage itself would skip a load that has just been granted.
-    result.whenComplete((value, failure) -> mine.withdraw());
+    result.whenComplete((value, failure) -> answer.cancel(false));
     return result;
   }
 
   private CompletableFuture<@Nullable Object> load(
-      Claim mine, Supplier<CompletableFuture<@Nullable Object>> loader) {
+      Grant grant, Supplier<CompletableFuture<@Nullable Object>> loader) {
+    AdoptedLoad mine = new AdoptedLoad(read, grant, false, false);
+    load = mine;
     CompletableFuture<@Nullable Object> loaded = Workers.start(loader);
     return loaded
         .handle((value, failure) -> mine.finish(failure == null ? null : Workers.unwrap(failure)))
         .thenCompose(
             finished ->
-                finished.handle(
+                finished.handleAsync(
                     (ignored, failure) -> {
                       if (failure != null
                           && Workers.unwrap(failure) instanceof RuntimeException error) {
                         putErrors.accept(error);
                       }
                       return true;
-                    }))
+                    },
+                    finished.isDone() ? Runnable::run : read.cache().coordinator().executor()))
         .thenCompose(ignored -> loaded);
-  }
-
-  private Claim claim(@Nullable Duration patience) {
-    Claim next = new Claim(miss.cache(), key, isUnambiguous() ? miss.value() : null, patience);
-    claim = next;
-    impatient = patience != null;
-    return next;
-  }
-
-  /** The engine cannot see a custom writer's values, so it grants loads of keys that have one. */
-  private Cache.@Nullable ValueWrapper storedMeanwhile(Claim mine) {
-    Cache.ValueWrapper found = isUnambiguous() ? null : readAgain();
-    if (found != null) {
-      mine.announce();
-    }
-    return found;
   }
 
   private Cache.@Nullable ValueWrapper readAgain() {
     byte[] value;
     try {
-      value = miss.writer().readAgain(miss.cache().name(), miss.key());
+      value = read.readAgain();
     } catch (RuntimeException e) {
       // The application's own read was a miss, and that stands.
       return null;
     }
-    return value == null || Arrays.equals(value, miss.value()) ? null : decoder.apply(value);
+    return value == null || Arrays.equals(value, unreadable) ? null : decoder.apply(value);
   }
 
-  private @Nullable Object answer(Claim mine) {
-    Object answer;
+  private @Nullable Object answer(
+      CompletableFuture<Claim.Answer> ended, @Nullable Duration patience) {
+    Claim.Answer answer;
     try {
-      answer = mine.answer().getNow(null);
+      answer = ended.join();
     } catch (CompletionException | CancellationException e) {
-      throw translate(Workers.unwrap(e));
+      throw translate(Workers.unwrap(e), patience != null);
     }
-    if (answer instanceof byte[] payload) {
-      Cache.ValueWrapper found =
-          isUnambiguous() ? decoder.apply(AdoptedForm.bytes(payload)) : readAgain();
+    if (answer instanceof Claim.Value value) {
+      Cache.ValueWrapper found = isUnambiguous() ? decoder.apply(value.bytes()) : readAgain();
       if (found != null) {
         return found.get();
       }
     }
-    throw answer instanceof UnstoredResult result ? result : new UnstoredResult(null);
+    throw answer instanceof Claim.Unstored unstored
+            && unstored.note() instanceof UnstoredResult result
+        ? result
+        : new UnstoredResult(null);
   }
 
   /** Paddock's own exceptions reach only applications that have configured what causes them. */
-  private RuntimeException translate(Throwable failure) {
+  private RuntimeException translate(Throwable failure, boolean impatient) {
     if (failure.getCause() instanceof Outcome.Failure failed) {
       return failed;
     }
     boolean configured =
         (failure instanceof TooManyLoadsException && configuration().loadLimit() != null)
-            || (failure instanceof FillTimeoutException && (impatient || miss.cache().hasMaxWait()))
+            || (failure instanceof FillTimeoutException && (impatient || read.cache().hasMaxWait()))
             || (failure instanceof LoadFailedException && !configuration().coolDown().isZero());
     return configured ? (RuntimeException) failure : new UnstoredResult(null);
   }
 
   @Override
   public void store(Runnable put) {
-    requireNonNull(claim).capture(put);
+    requireNonNull(load).capture(put);
   }
 
   @Override
   public boolean isHeldByThisThread() {
-    return miss.cache().running(key).stream().anyMatch(Claim::expectsWriteFromThisThread);
+    return AdoptedLoad.isExpected(read);
   }
 
   @Override
-  public boolean wasRefused() {
-    Claim last = claim;
-    return last != null && last.wasRefused();
+  public CompletableFuture<Boolean> wasRefused() {
+    AdoptedLoad last = load;
+    return last == null ? completedFuture(false) : last.wasRefused();
   }
 
   @Override
   public boolean isUnambiguous() {
-    return miss.writer().isDirect();
+    return read.writer().isDirect();
   }
 
   @Override
@@ -237,7 +255,7 @@ final class AdoptedEntry implements ProtectedEntry {
             ? plain
             : new CacheGraph(springCache)
                 .all(RedisCache.class)
-                .filter(each -> each.getName().equals(miss.cache().name()))
+                .filter(each -> each.getName().equals(read.cache().name()))
                 .findAny()
                 .orElseThrow();
     return cache.getCacheConfiguration().getValueSerializationPair();

@@ -64,15 +64,9 @@ final class AdoptedOptions {
     if (get(CacheSettings::getCoolDown).isEmpty()) {
       builder.coolDown(Duration.ZERO);
     }
-    builder
-        .negativeTimeToLive(Duration.ZERO)
-        .outageTimeToLive(Duration.ZERO)
-        .maxValueBytes(Integer.MAX_VALUE);
   }
 
   private <T> Optional<T> get(Function<CacheSettings, @Nullable T> setting) {
-    CacheSettings own = properties.getCaches().get(name);
-    T value = own == null ? null : setting.apply(own);
-    return Optional.ofNullable(value != null ? value : setting.apply(properties.getDefaults()));
+    return CacheOptions.get(name, properties, setting);
   }
 }

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.redis.AdoptedForm;
 import java.nio.ByteBuffer;
@@ -36,17 +37,17 @@ final class AdoptedOutbox {
   private final AdoptedStore store;
 
   /** Weak, because applications may create managers on demand. */
-  private final Set<AdoptedEvictions> customWriters =
+  private final Set<WriterBinding> customWriters =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  private volatile @Nullable AdoptedEvictions standardWriter;
+  private volatile @Nullable WriterBinding standardWriter;
   private volatile OutboxRecorder recorder = OutboxRecorder.NONE;
 
   AdoptedOutbox(AdoptedStore store) {
     this.store = store;
   }
 
-  void register(AdoptedEvictions writer) {
+  void register(WriterBinding writer) {
     if (writer.isDirect()) {
       standardWriter = writer;
     } else {
@@ -56,6 +57,10 @@ final class AdoptedOutbox {
 
   boolean hasCustomWriters() {
     return !customWriters.isEmpty();
+  }
+
+  boolean isRecording() {
+    return !OutboxRecorder.NONE.equals(recorder);
   }
 
   void recordIn(OutboxRecorder recorder) {
@@ -95,16 +100,17 @@ final class AdoptedOutbox {
     byte[] kept = take(payload, kind == PUT ? DIGEST_BYTES : 0);
     byte[] key = take(payload, payload.remaining());
     AdoptedCache cache = store.cache(name);
-    List<AdoptedEvictions> writers = new ArrayList<>(customWriters);
+    List<WriterBinding> writers = new ArrayList<>(customWriters);
     Optional.ofNullable(standardWriter).ifPresent(writers::add);
     if (cache == null || writers.isEmpty()) {
       throw new IllegalStateException("this process has not adopted cache " + name);
     }
-    for (AdoptedEvictions writer : writers) {
-      byte[] stored =
-          kind == PUT && cache.replay().repair(key, writer) ? writer.read(name, key) : null;
+    for (WriterBinding writer : writers) {
+      AdoptedRead read = new AdoptedRead(writer, cache, key);
+      byte[] stored = kind == PUT && read.settle() ? read.readAgain() : null;
       if (stored == null || !Arrays.equals(digest(stored), kept)) {
-        writer.deleteNow(cache, kind == PATTERN ? KeyRange.pattern(key) : KeyRange.key(key));
+        new AdoptedWrites(writer, cache)
+            .deleteNow(kind == PATTERN ? KeyRange.pattern(key) : KeyRange.key(key));
       }
     }
   }

@@ -4,65 +4,59 @@
  */
 package dev.paddock.spring.boot;
 
-import dev.paddock.CacheEvent;
 import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.redis.AdoptedForm;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** The engine that coordinates the loads of all adopted caches on one connection factory. */
 final class AdoptedStore {
-  private static final Log log = LogFactory.getLog(AdoptedStore.class);
+  private static final Log log = Logs.of(AdoptedStore.class);
 
-  private final RedisConnectionFactory factory;
+  /** Tenants in cache names are common, so further names share one set of state and meters. */
+  private static final int MAX_NAMES = 256;
+
+  private static final String OTHER = "(other)";
+
+  private final FactoryRoute route;
   private final PaddockProperties properties;
-  private final List<PaddockListener> listeners;
   private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
-  private final Map<String, AdoptedCache> byLabel = new ConcurrentHashMap<>();
-
-  private final ThreadPoolExecutor cleaners = Workers.pool("paddock-clear-", 4, 10_000);
   private final Paddock paddock;
   private final AdoptedOutbox outbox = new AdoptedOutbox(this);
   private volatile boolean closed;
 
   AdoptedStore(
-      RedisConnectionFactory factory,
+      FactoryRoute route,
       PaddockProperties properties,
       Paddock.Builder builder,
       List<PaddockListener> listeners) {
-    this.factory = factory;
+    this.route = route;
     this.properties = properties;
-    this.listeners = listeners;
-    cleaners.setRejectedExecutionHandler((task, pool) -> task.run());
     this.paddock =
-        builder.store(AdoptedForm.over(FactoryStores.of(factory))).listener(this::onEvent).build();
+        builder
+            .store(
+                (environment, options) ->
+                    AdoptedForm.open(new FactoryTransport(route, false), environment, options))
+            .build();
     try {
       Stream.concat(Stream.of(""), properties.getCaches().keySet().stream())
           .forEach(
               name ->
                   new AdoptedOptions(name, properties)
-                      .apply(paddock.cache("check", new AdoptedCodec())));
+                      .apply(paddock.cache("check", RawValues.INSTANCE)));
     } catch (InvalidPropertyException e) {
-      paddock.close();
+      close();
       throw e;
     }
-    SpringMeters.monitor(listeners, paddock, this::queued);
-  }
-
-  private int queued(String label) {
-    AdoptedCache cache = byLabel.get(label);
-    return cache == null ? 0 : cache.replay().size();
+    SpringMeters.monitor(listeners, paddock);
   }
 
   AdoptedOutbox outbox() {
@@ -73,16 +67,16 @@ final class AdoptedStore {
     return paddock;
   }
 
+  FactoryRoute route() {
+    return route;
+  }
+
   RedisConnectionFactory factory() {
-    return factory;
+    return route.factory();
   }
 
-  Executor cleaners() {
-    return cleaners;
-  }
-
-  Collection<AdoptedCache> caches() {
-    return byLabel.values();
+  Stream<AdoptedCache> caches() {
+    return byName.values().stream().flatMap(Optional::stream);
   }
 
   /** Returns a cache, or null if it is to work as it does without Paddock. */
@@ -91,7 +85,16 @@ final class AdoptedStore {
       return null;
     }
     Optional<AdoptedCache> known = byName.get(name);
-    return (known != null ? known : byName.computeIfAbsent(name, this::open)).orElse(null);
+    if (known != null) {
+      return known.orElse(null);
+    }
+    if (byName.size() < MAX_NAMES || properties.getCaches().containsKey(name)) {
+      return byName.computeIfAbsent(name, this::open).orElse(null);
+    }
+    return byName
+        .computeIfAbsent(OTHER, this::open)
+        .map(shared -> new AdoptedCache(name, shared.engine(), shared.hasMaxWait()))
+        .orElse(null);
   }
 
   private Optional<AdoptedCache> open(String name) {
@@ -100,34 +103,22 @@ final class AdoptedStore {
       return Optional.empty();
     }
     try {
-      String label = PaddockCacheManager.engineName(name);
-      AdoptedCache cache = new AdoptedCache(name, label, paddock, options, listeners, cleaners);
-      byLabel.put(label, cache);
-      return Optional.of(cache);
+      var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
+      options.apply(builder);
+      return Optional.of(new AdoptedCache(name, RawValues.build(builder), options.hasMaxWait()));
     } catch (RuntimeException e) {
       log.warn("Cache \"" + name + "\" works without stampede protection: " + e.getMessage());
       return Optional.empty();
     }
   }
 
-  private void onEvent(CacheEvent event) {
-    if (event instanceof CacheEvent.FillEnded fill) {
-      AdoptedCache cache = byLabel.get(fill.cache());
-      if (cache != null) {
-        cache.onFillEnded(fill);
-      }
-    } else if (event instanceof CacheEvent.LeaseContended lease) {
-      AdoptedCache cache = byLabel.get(lease.cache());
-      if (cache != null) {
-        cache.onContended(lease.key());
-      }
-    }
+  boolean isClosed() {
+    return closed;
   }
 
   void close() {
     closed = true;
-    caches().forEach(cache -> cache.replay().close());
-    cleaners.shutdown();
     paddock.close();
+    route.close();
   }
 }

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.StoreException;
 import java.util.List;
 import java.util.Map;
@@ -12,9 +14,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.context.Lifecycle;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.util.ConcurrentReferenceHashMap;
@@ -24,11 +26,11 @@ import org.springframework.util.ConcurrentReferenceHashMap;
  * writers. Managers and caches remain the application's own objects.
  */
 final class Adoption implements AutoCloseable {
-  private static final Log log = LogFactory.getLog(Adoption.class);
+  private static final Log log = Logs.of(Adoption.class);
   private static final int MAX_FACTORIES = 64;
 
   private final PaddockProperties properties;
-  private final Function<RedisConnectionFactory, AdoptedStore> opener;
+  private final Function<FactoryRoute, AdoptedStore> opener;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<RedisConnectionFactory, AdoptedStore> stores = new ConcurrentHashMap<>();
   private final Map<RedisCacheWriter, RedisCacheWriter> proxies = weakMap();
@@ -37,7 +39,7 @@ final class Adoption implements AutoCloseable {
   private volatile boolean closed;
   private Consumer<AdoptedStore> onOpened = store -> {};
 
-  Adoption(PaddockProperties properties, Function<RedisConnectionFactory, AdoptedStore> opener) {
+  Adoption(PaddockProperties properties, Function<FactoryRoute, AdoptedStore> opener) {
     this.properties = properties;
     this.opener = opener;
   }
@@ -60,26 +62,29 @@ final class Adoption implements AutoCloseable {
       return;
     }
     for (CacheGraph.WriterField found : new CacheGraph(root).writerFields()) {
-      if (!AdoptedWriter.isProxy(found.writer()) && refusal(found.writer()) == null) {
-        replace(found);
+      if (!AdoptedWriter.isAdopted(found.writer()) && refusal(found.writer()) == null) {
+        attach(found);
       }
     }
   }
 
-  private void replace(CacheGraph.WriterField found) {
-    RedisCacheWriter writer = found.writer();
+  private void attach(CacheGraph.WriterField found) {
+    RedisCacheWriter writer = unwrapped(found.writer());
+    Object owner = found.field().owner();
     lock.lock();
     try {
       if (closed) {
         return;
       }
-      RedisCacheWriter proxy = proxies.get(writer);
-      if (proxy == null) {
-        proxy = new AdoptedWriter(writer, store(writer), found.owner()).proxy();
-        proxies.put(writer, proxy);
+      boolean wrapped = AdoptedWriter.of(found.writer()) != null;
+      RedisCacheWriter proxy =
+          wrapped ? found.writer() : proxies.computeIfAbsent(writer, AdoptedWriter::around);
+      if (!AdoptedWriter.isAdopted(proxy)) {
+        requireNonNull(AdoptedWriter.of(proxy))
+            .attach(bind(writer, owner), () -> bindAgain(writer, owner));
       }
-      if (found.field().getType().isInstance(proxy)) {
-        found.field().set(found.owner(), proxy);
+      if (!wrapped) {
+        found.field().set(proxy);
       }
     } catch (InvalidPropertyException | StoreException e) {
       // A StoreException gets here only with paddock.require-redis.
@@ -94,22 +99,68 @@ final class Adoption implements AutoCloseable {
     }
   }
 
-  private AdoptedStore store(RedisCacheWriter writer) {
-    RedisConnectionFactory factory =
-        new CacheGraph(writer)
-            .all(RedisConnectionFactory.class)
-            .findAny()
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "it holds no RedisConnectionFactory or RedisTemplate"));
+  private static RedisCacheWriter unwrapped(RedisCacheWriter writer) {
+    AdoptedWriter proxy = AdoptedWriter.of(writer);
+    return proxy == null ? writer : proxy.target();
+  }
+
+  private WriterBinding bind(RedisCacheWriter writer, Object owner) {
+    AdoptedStore store = store(factoryOf(writer), SpringInternals.writesInBackground(writer));
+    WriterBinding binding = new WriterBinding(writer, store, owner);
+    store.outbox().register(binding);
+    return binding;
+  }
+
+  /** Returns null while the writer has to work as it does without Paddock. */
+  private @Nullable WriterBinding bindAgain(RedisCacheWriter writer, Object owner) {
+    if (closed || isStopped(factoryOf(writer)) || !lock.tryLock()) {
+      return null;
+    }
+    try {
+      return closed ? null : bind(writer, owner);
+    } catch (RuntimeException e) {
+      log.debug("Cannot adopt a restarted connection factory", e);
+      return null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static RedisConnectionFactory factoryOf(RedisCacheWriter writer) {
+    return new CacheGraph(writer)
+        .all(RedisConnectionFactory.class)
+        .findAny()
+        .orElseThrow(
+            () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
+  }
+
+  private static boolean isStopped(RedisConnectionFactory factory) {
+    return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
+  }
+
+  /** Applications that rebuild their factory at runtime would otherwise pile up engines. */
+  private void closeStoppedStores() {
+    for (AdoptedStore store : stores()) {
+      if (isStopped(store.factory()) && !store.outbox().isRecording()) {
+        stores.remove(store.factory());
+        store.close();
+      }
+    }
+  }
+
+  private AdoptedStore store(RedisConnectionFactory factory, boolean background) {
     AdoptedStore store = stores.get(factory);
+    FactoryRoute route = store == null ? new FactoryRoute(factory) : store.route();
+    if (background) {
+      route.followBackgroundWrites();
+    }
     if (store == null) {
+      closeStoppedStores();
       if (stores.size() >= MAX_FACTORIES) {
         throw new IllegalStateException(
             "more than " + MAX_FACTORIES + " connection factories are in use");
       }
-      store = opener.apply(factory);
+      store = opener.apply(route);
       try {
         onOpened.accept(store);
       } catch (RuntimeException e) {
@@ -123,7 +174,7 @@ final class Adoption implements AutoCloseable {
 
   /** Returns why a writer could not be adopted, or null. */
   @Nullable String refusal(RedisCacheWriter writer) {
-    return refusals.get(writer.getClass());
+    return refusals.get(unwrapped(writer).getClass());
   }
 
   /** Runs an action for each store, including those that are opened later. */

@@ -8,7 +8,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -18,7 +17,6 @@ import org.springframework.cache.interceptor.CacheOperationInvoker;
 import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
 import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
-import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.util.function.SingletonSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -94,7 +92,9 @@ final class AsyncResults {
                   load.retrieve(
                       innermost -> {
                         Context context =
-                            detached ? withoutTransaction(subscriber) : Context.of(subscriber);
+                            detached
+                                ? Caller.withoutTransaction(subscriber)
+                                : Context.of(subscriber);
                         CompletableFuture<@Nullable Object> running =
                             body.get()
                                 .cast(Object.class)
@@ -156,16 +156,5 @@ final class AsyncResults {
           }
         });
     return result;
-  }
-
-  static Context withoutTransaction(ContextView context) {
-    String transactions = TransactionContext.class.getPackageName();
-    Context rest = Context.of(context);
-    for (Object key : context.stream().map(Map.Entry::getKey).toList()) {
-      if (key instanceof Class<?> type && type.getPackageName().equals(transactions)) {
-        rest = rest.delete(key);
-      }
-    }
-    return rest;
   }
 }

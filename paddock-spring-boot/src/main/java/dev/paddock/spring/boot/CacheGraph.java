@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot;
 
-import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,7 +24,6 @@ import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.RedisAccessor;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * The objects behind a cache manager, resolver or cache: decorators, delegates, caches and writers.
@@ -37,7 +35,7 @@ final class CacheGraph {
   private final List<WriterField> writerFields = new ArrayList<>();
 
   /** A replaceable reference to the writer that is closest to Redis. */
-  record WriterField(Object owner, Field field, RedisCacheWriter writer) {}
+  record WriterField(SpringInternals.Reference field, RedisCacheWriter writer) {}
 
   CacheGraph(@Nullable Object root) {
     visit(root);
@@ -54,9 +52,8 @@ final class CacheGraph {
   private void visit(@Nullable Object node) {
     if (node == null
         || !nodes.add(node)
-        || node instanceof PaddockCacheManager
-        || node instanceof SpringCache
-        || AdoptedWriter.isProxy(node)) {
+        || node instanceof NativeCaching
+        || AdoptedWriter.of(node) != null) {
       return;
     }
     if (AopUtils.isAopProxy(node)) {
@@ -67,11 +64,11 @@ final class CacheGraph {
       visit(Proxy.getInvocationHandler(node));
       return;
     }
-    for (Field field : Fields.of(node)) {
-      Object value = ReflectionUtils.getField(field, node);
-
-      if (value instanceof RedisCacheWriter writer && isMutable(node) && !decorates(writer)) {
-        writerFields.add(new WriterField(node, field, writer));
+    for (SpringInternals.Reference field : SpringInternals.references(node)) {
+      Object value = field.get();
+      if (value instanceof RedisCacheWriter writer
+          && (AdoptedWriter.of(writer) != null || (isMutable(node) && !decorates(writer)))) {
+        writerFields.add(new WriterField(field, writer));
       }
       if (isRelevant(value)) {
         visit(value);
@@ -90,13 +87,12 @@ final class CacheGraph {
   }
 
   private static boolean decorates(RedisCacheWriter writer) {
-    Object plain = Fields.unproxied(writer);
+    Object plain = SpringInternals.unproxied(writer);
     Object target =
         Proxy.isProxyClass(plain.getClass()) ? Proxy.getInvocationHandler(plain) : plain;
-    return !AdoptedWriter.isProxy(writer)
-        && isMutable(target)
-        && Fields.of(target).stream()
-            .anyMatch(field -> ReflectionUtils.getField(field, target) instanceof RedisCacheWriter);
+    return isMutable(target)
+        && SpringInternals.references(target).stream()
+            .anyMatch(field -> field.get() instanceof RedisCacheWriter);
   }
 
   private static boolean isRelevant(@Nullable Object value) {

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.LoadLimit;
@@ -12,11 +14,14 @@ import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.DigestUtils;
 import org.springframework.util.unit.DataSize;
 
 /** Which property sets which option of a cache. */
@@ -183,7 +188,20 @@ final class CacheOptions {
               (b, size) -> b.maxValueBytes(bytes(size)),
               c -> c.maxValueBytes()));
 
+  private static final int NAME_MAX = 100;
+
   private CacheOptions() {}
+
+  /** Escapes colons, so that cache "a:b" can't collide with key "b:1" of cache "a". */
+  static String engineName(String name) {
+    String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
+    if (escaped.length() <= NAME_MAX) {
+      return escaped;
+    }
+    return escaped.substring(0, escaped.offsetByCodePoints(0, 30))
+        + "~"
+        + DigestUtils.md5DigestAsHex(name.getBytes(UTF_8));
+  }
 
   /**
    * Sets options by the cache's own properties, else by those for all caches.
@@ -238,7 +256,7 @@ final class CacheOptions {
 
   private static void applyLoadLimit(
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
-    LoadLimit limit = LoadLimitSettings.forCache(cache, properties);
+    LoadLimit limit = LoadLimits.forCache(cache, properties);
     if (limit != null) {
       builder.loadLimit(limit);
     }
@@ -249,6 +267,26 @@ final class CacheOptions {
       return "fallback";
     }
     return configuration.otherwise() instanceof Otherwise.Fail ? "fail" : "load-degraded";
+  }
+
+  /** Passes the value of {@code paddock.<name>} to a builder, if it is set. */
+  static <T> void set(String name, @Nullable T value, Consumer<T> setter) {
+    if (value == null) {
+      return;
+    }
+    try {
+      setter.accept(value);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidPropertyException("paddock." + name, value, e);
+    }
+  }
+
+  /** Returns a cache's own value of a property, else the one for all caches. */
+  static <T> Optional<T> get(
+      String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
+    CacheSettings own = properties.getCaches().get(cache);
+    T value = own == null ? null : setting.apply(own);
+    return Optional.ofNullable(value != null ? value : setting.apply(properties.getDefaults()));
   }
 
   private static int bytes(DataSize size) {

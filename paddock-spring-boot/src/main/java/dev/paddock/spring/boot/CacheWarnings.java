@@ -7,7 +7,6 @@ package dev.paddock.spring.boot;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 
 /** Logs each distinct warning about one cache once. Thread-safe. */
 final class CacheWarnings {
@@ -16,7 +15,7 @@ final class CacheWarnings {
           + " its serializer and behavior";
 
   private static final int MAX_SUBJECTS = 100;
-  private static final Log log = LogFactory.getLog(PaddockCacheManager.class);
+  private static final Log log = Logs.named("PaddockCacheManager");
 
   private final String cache;
   private final Set<Object> subjects = ConcurrentHashMap.newKeySet();

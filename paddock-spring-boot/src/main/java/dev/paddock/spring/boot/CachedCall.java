@@ -71,8 +71,8 @@ final class CachedCall implements CacheOperationInvoker {
         && Arrays.equals(invocation.getArguments(), args)
         && !operations.isEmpty()
         && invocation.getThis() != null
-        && Fields.unproxied(operations.get(0).getTarget())
-            == Fields.unproxied(invocation.getThis());
+        && SpringInternals.unproxied(operations.get(0).getTarget())
+            == SpringInternals.unproxied(invocation.getThis());
   }
 
   Method method() {
@@ -169,12 +169,17 @@ final class CachedCall implements CacheOperationInvoker {
       if (limited != null) {
         targets.add(
             new MethodLoad.Target(
-                read.operation, read.cache, read.key, new UnsharedEntry(limited)));
+                read.operation, read.cache, read.key, new UnsharedEntry(limited, true)));
       }
       return;
     }
+    if (!miss.trusted()) {
+      ProtectedEntry uncached = new UnsharedEntry(miss.read().cache().engine(), false);
+      targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
+      return;
+    }
     // Another thread would read a custom writer's values without the caller's context.
-    if (!miss.writer().isDirect() && ResultKind.of(method) != ResultKind.BLOCKING) {
+    if (!miss.read().writer().isDirect() && ResultKind.of(method) != ResultKind.BLOCKING) {
       return;
     }
     AdoptedEntry entry =

@@ -8,11 +8,14 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** What is known about a call, for deciding whether it may use another call's uncached outcome. */
@@ -24,6 +27,8 @@ final class Caller {
           ? ClassUtils.getMethodIfAvailable(
               ClassUtils.resolveClassName(HOLDER, Caller.class.getClassLoader()), "getContext")
           : null;
+
+  private static final ThreadLocal<@Nullable Supplier<Caller>> CURRENT = new ThreadLocal<>();
 
   private final Object method;
   private final @Nullable Object[] args;
@@ -65,6 +70,24 @@ final class Caller {
     this.user = user;
   }
 
+  /** Runs the interceptor's part of a call, or with null the method itself. */
+  static @Nullable Object during(
+      @Nullable Supplier<Caller> caller, Supplier<@Nullable Object> task) {
+    Supplier<Caller> outer = CURRENT.get();
+    CURRENT.set(caller);
+    try {
+      return task.get();
+    } finally {
+      CURRENT.set(outer);
+    }
+  }
+
+  /** Describes the {@code sync} call that is asking a cache to load, or else a call by hand. */
+  static Caller current(Object loader) {
+    Supplier<Caller> caller = CURRENT.get();
+    return caller != null ? caller.get() : new Caller(Cache.class, new Object[] {loader}, false);
+  }
+
   /** Describes a subscription to the publisher that this call returned. */
   Caller subscribing(ContextView context) {
     Object subscriber =
@@ -79,6 +102,17 @@ final class Caller {
         vetoable,
         mayHaveWritten || context.hasKey(TransactionContext.class),
         subscriber);
+  }
+
+  static Context withoutTransaction(ContextView context) {
+    String transactions = TransactionContext.class.getPackageName();
+    Context rest = Context.of(context);
+    for (Object key : context.stream().map(Map.Entry::getKey).toList()) {
+      if (key instanceof Class<?> type && type.getPackageName().equals(transactions)) {
+        rest = rest.delete(key);
+      }
+    }
+    return rest;
   }
 
   static boolean isSecurityType(@Nullable Class<?> type) {

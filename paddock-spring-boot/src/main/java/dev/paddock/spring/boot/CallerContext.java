@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.task.TaskDecorator;
@@ -24,7 +23,7 @@ import org.springframework.util.ClassUtils;
 final class CallerContext {
   static final CallerContext NONE = new CallerContext(null);
 
-  private static final Log log = LogFactory.getLog(CallerContext.class);
+  private static final Log log = Logs.of(CallerContext.class);
   private static final ThreadLocal<@Nullable Runnable> TASK = new ThreadLocal<>();
 
   private final Thread caller = Thread.currentThread();

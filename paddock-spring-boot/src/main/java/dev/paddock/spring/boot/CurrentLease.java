@@ -5,9 +5,6 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.Lease;
-import java.lang.ref.WeakReference;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.Optional;
 
 /**
@@ -17,10 +14,6 @@ import java.util.Optional;
  * {@code Lease.class}.
  */
 public final class CurrentLease {
-  // Weak, because a ShedLock lock may be unlocked by another thread, or never.
-  private static final ThreadLocal<Deque<WeakReference<Scope>>> SCOPES =
-      ThreadLocal.withInitial(ArrayDeque::new);
-
   private CurrentLease() {}
 
   /**
@@ -29,33 +22,6 @@ public final class CurrentLease {
    * @return empty if there is none
    */
   public static Optional<Lease> get() {
-    for (WeakReference<Scope> reference : SCOPES.get()) {
-      Scope scope = reference.get();
-      if (scope != null) {
-        return Optional.of(scope.lease);
-      }
-    }
-    return Optional.empty();
-  }
-
-  static Scope enter(Lease lease) {
-    Scope scope = new Scope(lease);
-    SCOPES.get().removeIf(reference -> reference.refersTo(null));
-    SCOPES.get().push(scope.reference);
-    return scope;
-  }
-
-  /** The time during which a lease is current. Any thread may end it, in any order. */
-  static final class Scope {
-    private final Lease lease;
-    private final WeakReference<Scope> reference = new WeakReference<>(this);
-
-    private Scope(Lease lease) {
-      this.lease = lease;
-    }
-
-    void exit() {
-      reference.clear();
-    }
+    return LeasedScopes.current();
   }
 }

@@ -11,39 +11,26 @@ import dev.paddock.spi.StoreFactory;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /** Chooses how to reach the Redis behind a connection factory. */
 final class FactoryStores {
-  private static final Log log = LogFactory.getLog(FactoryStores.class);
   static final String LETTUCE =
       "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory";
+  static final String JEDIS =
+      "org.springframework.data.redis.connection.jedis.JedisConnectionFactory";
+
   private static final Set<String> STANDARD =
-      Set.of(
-          LETTUCE,
-          "org.springframework.data.redis.connection.jedis.JedisConnectionFactory",
-          "org.redisson.spring.data.connection.RedissonConnectionFactory");
+      Set.of(LETTUCE, JEDIS, "org.redisson.spring.data.connection.RedissonConnectionFactory");
 
   /** The methods by which a subclass could choose a server or database. */
   private static final Pattern ROUTING = Pattern.compile("Connect|Database");
 
   private FactoryStores() {}
-
-  /** Uses Paddock's non-blocking transport with Lettuce's settings, or else the factory itself. */
-  static StoreFactory of(RedisConnectionFactory factory) {
-    RedisConnectionFactory target = (RedisConnectionFactory) Fields.unproxied(factory);
-    if (target.getClass().getName().equals(LETTUCE)) {
-      try {
-        return new PaddockConnections(() -> target).store();
-      } catch (IllegalStateException | IllegalArgumentException | LinkageError e) {
-        log.debug("Using the application's own Lettuce connections", e);
-      }
-    }
-    return through(factory);
-  }
 
   /** Paddock's own caches read on any thread, so they accept no factory that might route. */
   static StoreFactory forOwnCaches(@Nullable RedisConnectionFactory factory) {
@@ -64,11 +51,35 @@ final class FactoryStores {
 
   private static @Nullable RedisConnectionFactory unproxied(
       @Nullable RedisConnectionFactory factory) {
-    return factory == null ? null : (RedisConnectionFactory) Fields.unproxied(factory);
+    return factory == null ? null : (RedisConnectionFactory) SpringInternals.unproxied(factory);
+  }
+
+  static boolean isLettuce(RedisConnectionFactory factory) {
+    return isA(LETTUCE, factory);
+  }
+
+  /** Returns the server settings of a Lettuce or Jedis factory, or else null. */
+  static @Nullable RedisStandaloneConfiguration standalone(RedisConnectionFactory factory) {
+    Object target = SpringInternals.unproxied(factory);
+    if (isLettuce(factory)) {
+      return ((LettuceConnectionFactory) target).getStandaloneConfiguration();
+    }
+    return isA(JEDIS, factory)
+        ? ((JedisConnectionFactory) target).getStandaloneConfiguration()
+        : null;
+  }
+
+  /** Compares names, because the client may be missing. */
+  static boolean isA(String name, RedisConnectionFactory factory) {
+    Class<?> type = SpringInternals.unproxied(factory).getClass();
+    while (type != null && !type.getName().equals(name)) {
+      type = type.getSuperclass();
+    }
+    return type != null;
   }
 
   static boolean isJedisOrRedisson(RedisConnectionFactory factory) {
-    String type = Fields.unproxied(factory).getClass().getName();
+    String type = SpringInternals.unproxied(factory).getClass().getName();
     return STANDARD.contains(type) && !type.equals(LETTUCE);
   }
 
@@ -79,7 +90,7 @@ final class FactoryStores {
 
   /** Whether every thread reaches the same database. A custom factory may route by tenant. */
   static boolean isStandard(RedisConnectionFactory factory) {
-    Class<?> type = Fields.unproxied(factory).getClass();
+    Class<?> type = SpringInternals.unproxied(factory).getClass();
     while (type != null && !STANDARD.contains(type.getName())) {
       if (Arrays.stream(type.getDeclaredMethods())
           .anyMatch(method -> ROUTING.matcher(method.getName()).find())) {

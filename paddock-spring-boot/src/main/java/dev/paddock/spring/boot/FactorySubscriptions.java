@@ -19,7 +19,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
@@ -27,6 +26,7 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.Subscription;
 import org.springframework.data.redis.connection.SubscriptionListener;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.util.ByteUtils;
 
 /**
@@ -39,12 +39,14 @@ import org.springframework.data.redis.util.ByteUtils;
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 final class FactorySubscriptions {
-  private static final Log log = LogFactory.getLog(FactorySubscriptions.class);
+  private static final Log log = Logs.of(FactorySubscriptions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LINGER = Duration.ofSeconds(5);
   private static final int SMALLEST_POOL = 3;
 
   private final RedisConnectionFactory factory;
   private final boolean usable;
+  private final boolean lingers;
   private final ThreadPoolExecutor control = Workers.pool("paddock-subscribe-", 1, 1);
   private final ThreadPoolExecutor readers = Workers.pool("paddock-messages-", 2, 1);
   private final Map<ByteBuffer, Set<Subscriber>> wanted = new ConcurrentHashMap<>();
@@ -53,17 +55,28 @@ final class FactorySubscriptions {
   /** Confined to the control thread. */
   private @Nullable Session session;
 
+  private @Nullable Long idleSinceNanos;
+
   FactorySubscriptions(RedisConnectionFactory factory) {
     this.factory = factory;
     this.usable = canSpareConnection(factory);
+    this.lingers = FactoryStores.isLettuce(factory);
     // One queued update covers every change made before it runs.
     control.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
   }
 
   /** A subscription would starve a very small Jedis pool, so waiters just poll there. */
   private static boolean canSpareConnection(RedisConnectionFactory factory) {
-    Object pool = Fields.read(Fields.read(factory, "pool"), "maxTotal");
-    return !(pool instanceof Integer size && size > 0 && size < SMALLEST_POOL);
+    if (!FactoryStores.isA(FactoryStores.JEDIS, factory)) {
+      return true;
+    }
+    var jedis = (JedisConnectionFactory) SpringInternals.unproxied(factory);
+    var pool = jedis.getPoolConfig();
+    boolean pooled = jedis.getUsePool() || jedis.isRedisSentinelAware();
+    return !pooled
+        || pool == null
+        || pool.getMaxTotal() <= 0
+        || pool.getMaxTotal() >= SMALLEST_POOL;
   }
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
@@ -97,9 +110,10 @@ final class FactorySubscriptions {
   private void update() {
     Set<ByteBuffer> channels = closed ? Set.of() : Set.copyOf(wanted.keySet());
     if (channels.isEmpty()) {
-      endSession();
+      endWhenIdle();
       return;
     }
+    idleSinceNanos = null;
     try {
       Session current = session;
       if (current == null) {
@@ -113,6 +127,22 @@ final class FactorySubscriptions {
       endSession();
       wanted.values().forEach(all -> all.forEach(each -> each.ready.complete(false)));
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, control).execute(this::update);
+    }
+  }
+
+  /** Lettuce opens a connection for each session, which the next herd can reuse. */
+  private void endWhenIdle() {
+    long now = System.nanoTime();
+    Long since = idleSinceNanos;
+    if (closed
+        || session == null
+        || !lingers
+        || (since != null && now - since >= LINGER.toNanos())) {
+      endSession();
+    } else if (since == null) {
+      idleSinceNanos = now;
+      CompletableFuture.delayedExecutor(LINGER.toMillis(), TimeUnit.MILLISECONDS, control)
+          .execute(this::update);
     }
   }
 

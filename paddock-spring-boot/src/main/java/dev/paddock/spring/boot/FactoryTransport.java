@@ -11,30 +11,30 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.HintSubscription;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.data.redis.connection.ReactiveRedisConnection;
+import org.springframework.data.redis.connection.ReactiveScriptingCommands;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisScriptingCommands;
 import org.springframework.data.redis.connection.ReturnType;
+import org.springframework.data.redis.util.ByteUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
-/**
- * Sends commands through any {@link RedisConnectionFactory}. Its connections block, so commands run
- * on a small pool, and each borrows a connection only for its own round trip.
- */
+/** The engine's commands on a {@link FactoryRoute}. */
 final class FactoryTransport implements RedisTransport {
-  private static final int THREADS = 8;
-  private static final int MAX_QUEUED = 500_000;
-
   /** A script, because clients disagree on the precision of TIME and on its node in a cluster. */
   private static final byte[] TIME =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
@@ -43,39 +43,57 @@ final class FactoryTransport implements RedisTransport {
       Pattern.compile(
           "^(?:ERR|NO[A-Z]+|WRONG[A-Z]+|OOM|READONLY|BUSY|LOADING|MISCONF|[A-Z]+DOWN|TRYAGAIN|CROSSSLOT) .*");
 
-  private final RedisConnectionFactory factory;
-  private final ThreadPoolExecutor workers = Workers.pool("paddock-redis-", THREADS, MAX_QUEUED);
+  private final FactoryRoute route;
   private final FactorySubscriptions subscriptions;
-  private volatile long lastReplyNanos = System.nanoTime();
+  private final boolean ownsRoute;
 
   FactoryTransport(RedisConnectionFactory factory) {
-    this.factory = factory;
-    this.subscriptions = new FactorySubscriptions(factory);
+    this(new FactoryRoute(factory), true);
+  }
+
+  FactoryTransport(FactoryRoute route, boolean ownsRoute) {
+    this.route = route;
+    this.ownsRoute = ownsRoute;
+    this.subscriptions = new FactorySubscriptions(route.factory());
   }
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return this.<byte @Nullable []>send(connection -> connection.stringCommands().get(key));
+    return this.<byte @Nullable []>send(
+        null,
+        connection -> connection.stringCommands().get(key),
+        connection ->
+            connection.stringCommands().get(ByteBuffer.wrap(key)).map(ByteUtils::getBytes));
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return send(
-        connection ->
-            reply(
-                connection
-                    .scriptingCommands()
-                    .evalSha(sha1, ReturnType.VALUE, keys.length, concat(keys, args))));
+    byte[][] all = concat(keys, args);
+    return script(
+        keys,
+        commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, all),
+        commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
+    byte[][] all = concat(keys, args);
+    return script(
+        keys,
+        commands -> commands.eval(script, ReturnType.VALUE, keys.length, all),
+        commands ->
+            commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
+  }
+
+  private CompletionStage<List<byte[]>> script(
+      byte[][] keys,
+      Function<RedisScriptingCommands, @Nullable Object> blocking,
+      Function<ReactiveScriptingCommands, Flux<ByteBuffer>> reactive) {
     return send(
+        keys.length == 0 ? null : keys[0],
+        connection -> reply(blocking.apply(connection.scriptingCommands())),
         connection ->
-            reply(
-                connection
-                    .scriptingCommands()
-                    .eval(script, ReturnType.VALUE, keys.length, concat(keys, args))));
+            reactive.apply(connection.scriptingCommands()).map(ByteUtils::getBytes).collectList());
   }
 
   @Override
@@ -92,7 +110,7 @@ final class FactoryTransport implements RedisTransport {
 
   @Override
   public long silentNanos(byte[] key) {
-    return System.nanoTime() - lastReplyNanos;
+    return route.silentNanos();
   }
 
   @Override
@@ -108,37 +126,45 @@ final class FactoryTransport implements RedisTransport {
   @Override
   public void close() {
     subscriptions.close();
-    workers.shutdown();
-    workers.getQueue().clear();
+    if (ownsRoute) {
+      route.close();
+    }
   }
 
   private <T extends @Nullable Object> CompletionStage<T> send(
-      Function<RedisConnection, T> command) {
-    CompletableFuture<T> reply = new CompletableFuture<>();
-    try {
-      workers.execute(
-          () -> {
-            T value;
-            boolean sent = false;
-            try (RedisConnection connection = factory.getConnection()) {
-              sent = true;
-              value = command.apply(connection);
-            } catch (RuntimeException | LinkageError e) {
-              reply.completeExceptionally(translate(e, sent));
-              return;
-            }
-            lastReplyNanos = System.nanoTime();
-            reply.complete(value);
-          });
-    } catch (RejectedExecutionException e) {
-      reply.completeExceptionally(
-          new StoreException("the Redis command queue is full or closed", null, false));
-    }
-    return reply;
+      byte @Nullable [] key,
+      Function<RedisConnection, T> blocking,
+      Function<ReactiveRedisConnection, Mono<T>> reactive) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    AtomicBoolean connected = new AtomicBoolean();
+    var unused =
+        route
+            .<T>send(
+                key,
+                connection -> {
+                  connected.set(true);
+                  return blocking.apply(connection);
+                },
+                connection -> {
+                  connected.set(true);
+                  return reactive.apply(connection);
+                })
+            .whenComplete(
+                (value, failure) -> {
+                  if (failure == null) {
+                    result.complete(value);
+                  } else {
+                    result.completeExceptionally(translate(failure, connected.get()));
+                  }
+                });
+    return result;
   }
 
   /** Drops the client's own text, because Redisson appends the command's arguments to it. */
   private static RuntimeException translate(Throwable failure, boolean sent) {
+    if (failure instanceof StoreException own) {
+      return own;
+    }
     Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
     Matcher error = ERROR_REPLY.matcher(String.valueOf(cause.getMessage()));
     return error.find()
@@ -153,7 +179,11 @@ final class FactoryTransport implements RedisTransport {
         : List.of((byte[]) requireNonNull(reply));
   }
 
-  private static byte[][] concat(byte[][] keys, byte[][] args) {
+  static ByteBuffer[] wrap(byte[][] all) {
+    return Arrays.stream(all).map(ByteBuffer::wrap).toArray(ByteBuffer[]::new);
+  }
+
+  static byte[][] concat(byte[][] keys, byte[][] args) {
     byte[][] all = Arrays.copyOf(keys, keys.length + args.length);
     System.arraycopy(args, 0, all, keys.length, args.length);
     return all;

@@ -10,7 +10,6 @@ import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -19,7 +18,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** Inserts outbox rows on the connection that Spring has bound to the caller's transaction. */
 final class JdbcRecorder implements OutboxRecorder {
-  private static final Log log = LogFactory.getLog(JdbcRecorder.class);
+  private static final Log log = Logs.of(JdbcRecorder.class);
 
   private final Outbox outbox;
   private final DataSource dataSource;
@@ -32,9 +31,6 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public void record(Row row) {
-    if (WriteIntent.current() == WriteIntent.UPDATE) {
-      OutboxDeliveries.await();
-    }
     DataSource source = bound(dataSource);
     OutboxRows rows =
         OutboxRows.owning(

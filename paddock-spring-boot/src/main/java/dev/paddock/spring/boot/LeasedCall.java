@@ -41,7 +41,7 @@ final class LeasedCall {
 
   /** Runs the method body on this thread. */
   @Nullable Object proceed() throws Throwable {
-    CurrentLease.Scope scope = CurrentLease.enter(lease);
+    LeasedScopes.Scope scope = LeasedScopes.enter(lease);
     running = Thread.currentThread();
     stopOnLoss(this::interrupt);
     try {

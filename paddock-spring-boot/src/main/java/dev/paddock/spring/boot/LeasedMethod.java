@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.KotlinDetector;
@@ -22,7 +21,7 @@ import org.springframework.core.ReactiveAdapterRegistry;
 
 /** The validated settings of one {@link Leased} method. */
 final class LeasedMethod {
-  private static final Log log = LogFactory.getLog(Leased.class);
+  private static final Log log = Logs.of(Leased.class);
 
   final Class<?> returned;
   final boolean suspending;

@@ -15,7 +15,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanNameAware;
 import org.springframework.beans.factory.DisposableBean;
@@ -121,7 +120,7 @@ final class LeasedShutdown
    */
   @Override
   public void stop() {
-    if (Protection.existing(beans, RedisConnectionFactory.class).stream()
+    if (Beans.existing(beans, RedisConnectionFactory.class).stream()
         .anyMatch(FactoryStores::isJedisOrRedisson)) {
       awaitCalls();
     }
@@ -140,7 +139,7 @@ final class LeasedShutdown
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LogFactory.getLog(Leased.class)
+      Logs.of(Leased.class)
           .warn(
               "@Leased methods are still running after " + timeout + "; their leases will expire");
     }

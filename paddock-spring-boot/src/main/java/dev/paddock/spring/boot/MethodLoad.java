@@ -4,7 +4,10 @@
  */
 package dev.paddock.spring.boot;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.paddock.spring.boot.ProtectingCacheInterceptor.Operation;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -53,7 +56,11 @@ final class MethodLoad {
   }
 
   @Nullable Object get(Supplier<@Nullable Object> method) {
-    return undoIfRefused(get(0, parent, method));
+    Object value = get(0, parent, method);
+    if (wasRefused().join()) {
+      forOtherCaches(value, interceptor::evict);
+    }
+    return value;
   }
 
   private @Nullable Object get(
@@ -73,7 +80,7 @@ final class MethodLoad {
   /** The method is given the innermost load, by which nested calls are recognized. */
   CompletableFuture<@Nullable Object> retrieve(
       Function<@Nullable SharedLoad, CompletableFuture<@Nullable Object>> method) {
-    return retrieve(0, parent, method).thenApply(this::undoIfRefused);
+    return retrieve(0, parent, method).thenCompose(this::undoIfRefused);
   }
 
   private CompletableFuture<@Nullable Object> retrieve(
@@ -104,22 +111,41 @@ final class MethodLoad {
     return value;
   }
 
-  private @Nullable Object undoIfRefused(@Nullable Object value) {
-    if (!storing.isEmpty() && targets.stream().anyMatch(target -> target.entry.wasRefused())) {
-      forOtherCaches(value, interceptor::evict);
+  private CompletableFuture<@Nullable Object> undoIfRefused(@Nullable Object value) {
+    return wasRefused()
+        .thenApply(
+            refused -> {
+              if (refused) {
+                forOtherCaches(value, interceptor::evict);
+              }
+              return value;
+            });
+  }
+
+  /** Only a method with other caches has to wait for the outcome of its fills. */
+  private CompletableFuture<Boolean> wasRefused() {
+    CompletableFuture<Boolean> any = completedFuture(false);
+    if (storing.stream().anyMatch(operation -> !otherCaches(operation).isEmpty())) {
+      for (Target target : targets) {
+        any = any.thenCombine(target.entry.wasRefused(), Boolean::logicalOr);
+      }
     }
-    return value;
+    return any;
   }
 
   private void forOtherCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
     for (Operation operation : storing) {
-      for (Cache cache : operation.caches()) {
-        if (targets.stream()
-            .noneMatch(
-                target -> target.operation.equals(operation) && target.cache.equals(cache))) {
-          action.accept(cache, operation.key(value));
-        }
+      otherCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
+    }
+  }
+
+  private List<Cache> otherCaches(Operation operation) {
+    List<Cache> others = new ArrayList<>(operation.caches());
+    for (Target target : targets) {
+      if (target.operation.equals(operation)) {
+        others.remove(target.cache);
       }
     }
+    return others;
   }
 }

@@ -15,7 +15,6 @@ import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheEvictOperation;
@@ -35,7 +34,26 @@ final class OutboxCall {
       Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
   private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
   private static final int MAX_POSTPONED = 1_000;
-  private static final Log log = LogFactory.getLog(OutboxCall.class);
+  private static final Log log = Logs.of(OutboxCall.class);
+
+  static final CallObserver OBSERVER =
+      new CallObserver() {
+        @Override
+        public @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+          return OutboxCall.run(call, execution);
+        }
+
+        @Override
+        public void update(Cache cache, Object key, Runnable put) {
+          OutboxRows rows = OutboxRows.current();
+          int before = rows == null ? 0 : rows.count();
+          put.run();
+          if (rows != null && rows.count() == before) {
+            // A transaction-aware cache has deferred the put.
+            record(cache, key);
+          }
+        }
+      };
 
   private final CachedCall call;
   private final @Nullable OutboxCall outer = CURRENT.get();
@@ -53,8 +71,8 @@ final class OutboxCall {
     this.call = call;
   }
 
-  static @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
-    OutboxDeliveries.awaitIfReleased();
+  private static @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+    OutboxRows.awaitDeliveriesIfReleased();
     OutboxCall frame = new OutboxCall(call);
     CURRENT.set(frame);
     try {
@@ -64,7 +82,7 @@ final class OutboxCall {
     } finally {
       CURRENT.set(frame.outer);
       OutboxDeliveries.start(frame.postponed);
-      OutboxDeliveries.awaitIfReleased();
+      OutboxRows.awaitDeliveriesIfReleased();
     }
   }
 
@@ -182,10 +200,10 @@ final class OutboxCall {
   static void record(Cache cache, @Nullable Object key) {
     Object backend = Protection.nativeCache(cache);
     if (backend instanceof dev.paddock.Cache
-        || AdoptedWriter.isProxy(backend)
+        || AdoptedWriter.isAdopted(backend)
         || new CacheGraph(cache)
             .all(Object.class)
-            .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isProxy(node))) {
+            .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isAdopted(node))) {
       try {
         WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
       } catch (RuntimeException e) {

@@ -11,7 +11,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The deliveries that this thread's commits have started.
@@ -35,13 +34,8 @@ final class OutboxDeliveries {
     }
   }
 
-  /** Waits unless this thread may hold a connection, as in a transaction or an open session. */
-  static void awaitIfReleased() {
-    if (STARTED.get() != null
-        && TransactionSynchronizationManager.getResourceMap().isEmpty()
-        && !OutboxRows.anySuspended()) {
-      await();
-    }
+  static boolean anyStarted() {
+    return STARTED.get() != null;
   }
 
   /** Keeps a delivery from evicting the next put, and the next read from preceding a delivery. */

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot;
 
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -25,7 +24,6 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ReflectionUtils;
 
 /** Connects the outbox to transaction managers and transactional proxies, whatever their order. */
 final class OutboxHooks implements BeanPostProcessor {
@@ -58,16 +56,16 @@ final class OutboxHooks implements BeanPostProcessor {
 
   /** Advice outside the transaction interceptor, where the connection is in the pool. */
   private static @Nullable Object awaitDeliveries(MethodInvocation invocation) throws Throwable {
-    OutboxDeliveries.awaitIfReleased();
+    OutboxRows.awaitDeliveriesIfReleased();
     try {
       return invocation.proceed();
     } finally {
-      OutboxDeliveries.awaitIfReleased();
+      OutboxRows.awaitDeliveriesIfReleased();
     }
   }
 
   static void listenTo(Object bean) {
-    if (Fields.unproxied(bean) instanceof ConfigurableTransactionManager manager
+    if (SpringInternals.unproxied(bean) instanceof ConfigurableTransactionManager manager
         && manager instanceof PlatformTransactionManager
         && !manager.getTransactionExecutionListeners().contains(Listener.INSTANCE)) {
       List<TransactionExecutionListener> listeners =
@@ -96,9 +94,7 @@ final class OutboxHooks implements BeanPostProcessor {
       if (rows != null) {
         OutboxCall.recordAll(rows);
         for (DeferredWrite write : DeferredWrite.all()) {
-          if (write.isPut()) {
-            rows.expectPut();
-          } else {
+          if (!write.isPut()) {
             OutboxCall.record(write.cache, write.key());
           }
         }
@@ -121,9 +117,9 @@ final class OutboxHooks implements BeanPostProcessor {
         }
         Cache cache = null;
         List<@Nullable Object> arguments = new ArrayList<>();
-        for (Field field : Fields.of(callback)) {
-          Object value = ReflectionUtils.getField(field, callback);
-          if (field.getType() == Object.class) {
+        for (SpringInternals.Reference field : SpringInternals.references(callback)) {
+          Object value = field.get();
+          if (field.type() == Object.class) {
             arguments.add(value);
           } else if (value instanceof Cache captured) {
             cache = captured;

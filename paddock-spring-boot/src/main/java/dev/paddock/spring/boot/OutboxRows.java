@@ -36,8 +36,6 @@ final class OutboxRows implements TransactionSynchronization {
   /** Whether inserts may wait for {@link #insertDeferred}. */
   private boolean deferring;
 
-  private boolean putFollowsCommit;
-
   /** Spring still reports an active transaction while it runs the after-commit callbacks. */
   private boolean committed;
 
@@ -130,13 +128,13 @@ final class OutboxRows implements TransactionSynchronization {
     }
   }
 
-  /** Notes that a transaction-aware cache may put a value in an after-commit callback. */
-  void expectPut() {
-    putFollowsCommit = true;
-  }
-
-  static boolean anySuspended() {
-    return SUSPENDED.get() != null;
+  /** Waits unless this thread may hold a connection, as in a transaction or an open session. */
+  static void awaitDeliveriesIfReleased() {
+    if (OutboxDeliveries.anyStarted()
+        && TransactionSynchronizationManager.getResourceMap().isEmpty()
+        && SUSPENDED.get() == null) {
+      OutboxDeliveries.await();
+    }
   }
 
   int count() {
@@ -178,11 +176,6 @@ final class OutboxRows implements TransactionSynchronization {
     committed = true;
     postponed.forEach(each -> each.rows.values().forEach(each.receiver));
     OutboxDeliveries.start(transactions.values());
-    CacheTransaction changes = CacheTransaction.current();
-    if (putFollowsCommit || (changes != null && changes.hasTouchedAnything())) {
-      // The cache is about to write while it holds the connection, and its put must come last.
-      OutboxDeliveries.await();
-    }
   }
 
   /** First, so that deferred puts keep their values and other callbacks read no old ones. */

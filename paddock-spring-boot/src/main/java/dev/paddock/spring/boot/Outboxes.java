@@ -19,7 +19,6 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -36,7 +35,7 @@ import org.springframework.util.DigestUtils;
 final class Outboxes implements SmartInitializingSingleton, DisposableBean {
   static final String BEAN_NAME = "paddockOutboxes";
 
-  private static final Log log = LogFactory.getLog(Outboxes.class);
+  private static final Log log = Logs.of(Outboxes.class);
 
   private final ConfigurableListableBeanFactory beans;
   private final Protection protection;
@@ -101,10 +100,10 @@ final class Outboxes implements SmartInitializingSingleton, DisposableBean {
             });
     ownManagers().forEach(own -> own.recordIn(open(application, own.paddock(), builder -> {})));
     protection.adoption().forEveryStore(this::open);
-    Protection.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
-    for (CacheAspectSupport aspect : Protection.existing(beans, CacheAspectSupport.class)) {
+    Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
+    for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
       if (aspect instanceof ProtectingCacheInterceptor interceptor) {
-        interceptor.enableOutbox();
+        interceptor.observe(OutboxCall.OBSERVER);
       } else {
         log.warn(
             "With "
@@ -117,9 +116,9 @@ final class Outboxes implements SmartInitializingSingleton, DisposableBean {
     }
   }
 
-  private Stream<PaddockCacheManager> ownManagers() {
-    return Protection.existing(beans, CacheManager.class).stream()
-        .flatMap(manager -> new CacheGraph(manager).all(PaddockCacheManager.class))
+  private Stream<ManagedCaches> ownManagers() {
+    return Beans.existing(beans, CacheManager.class).stream()
+        .flatMap(manager -> new CacheGraph(manager).all(ManagedCaches.class))
         .distinct();
   }
 
@@ -140,11 +139,12 @@ final class Outboxes implements SmartInitializingSingleton, DisposableBean {
   private String nameOf(RedisConnectionFactory factory) {
     for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       if (beans.containsSingleton(name)
-          && Fields.unproxied(beans.getBean(name)) == Fields.unproxied(factory)) {
+          && SpringInternals.unproxied(beans.getBean(name)) == SpringInternals.unproxied(factory)) {
         return name;
       }
     }
-    return Fields.read(factory, "standaloneConfig") instanceof RedisStandaloneConfiguration server
+    RedisStandaloneConfiguration server = FactoryStores.standalone(factory);
+    return server != null
         ? DigestUtils.md5DigestAsHex(
             (server.getHostName() + ":" + server.getPort() + "/" + server.getDatabase())
                 .getBytes(UTF_8))
@@ -159,10 +159,9 @@ final class Outboxes implements SmartInitializingSingleton, DisposableBean {
     Outbox outbox;
     try {
       Outbox.Builder builder = Outbox.newBuilder(name, dataSource, paddock);
-      PaddockAutoConfiguration.set("outbox.table", settings.getTable(), builder::table);
-      PaddockAutoConfiguration.set("outbox.retention", settings.getRetention(), builder::retention);
-      PaddockAutoConfiguration.set(
-          "outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
+      CacheOptions.set("outbox.table", settings.getTable(), builder::table);
+      CacheOptions.set("outbox.retention", settings.getRetention(), builder::retention);
+      CacheOptions.set("outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
       customizer.accept(builder);
       outbox = builder.build();
     } catch (IllegalArgumentException | IllegalStateException e) {
@@ -180,7 +179,7 @@ final class Outboxes implements SmartInitializingSingleton, DisposableBean {
 
   static Map<String, OutboxState> states(ConfigurableListableBeanFactory beans) {
     Map<String, OutboxState> states = new TreeMap<>();
-    Protection.existing(beans, Outboxes.class)
+    Beans.existing(beans, Outboxes.class)
         .forEach(each -> each.open.forEach((name, outbox) -> states.put(name, outbox.state())));
     return states;
   }

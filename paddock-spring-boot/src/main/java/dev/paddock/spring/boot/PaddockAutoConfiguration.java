@@ -11,9 +11,7 @@ import dev.paddock.PaddockListener;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spi.StoreFactory;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.List;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -26,13 +24,11 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
@@ -59,7 +55,6 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -85,8 +80,9 @@ import org.springframework.util.function.SingletonSupplier;
 // Late, so that a cache manager from another auto-configuration is adopted, not displaced.
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnClass({RedisConnectionFactory.class, Paddock.class})
-@ConditionalOnProperty(prefix = "paddock", name = "enabled", matchIfMissing = true)
+@Conditional(PaddockAutoConfiguration.Enabled.class)
 @EnableConfigurationProperties(PaddockProperties.class)
+@Import(BootManagers.class)
 @ImportRuntimeHints(PaddockRuntimeHints.class)
 public final class PaddockAutoConfiguration {
   /** Made by Spring. */
@@ -107,9 +103,9 @@ public final class PaddockAutoConfiguration {
     Adoption adoption =
         new Adoption(
             properties,
-            factory ->
+            route ->
                 new AdoptedStore(
-                    factory,
+                    route,
                     properties,
                     builder(properties, listeners, customizers),
                     listeners.orderedStream().toList()));
@@ -133,10 +129,11 @@ public final class PaddockAutoConfiguration {
       ObjectProvider<PaddockCustomizer> customizers) {
     Paddock.Builder builder = builder(properties, listeners, customizers);
     builder.store(stores.getIfUnique(() -> FactoryStores.forOwnCaches(factories.getIfUnique())));
-    set("max-concurrent-loads", properties.getMaxConcurrentLoads(), builder::maxConcurrentLoads);
-    set("max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
+    CacheOptions.set(
+        "max-concurrent-loads", properties.getMaxConcurrentLoads(), builder::maxConcurrentLoads);
+    CacheOptions.set("max-queued-loads", properties.getMaxQueuedLoads(), builder::maxQueuedLoads);
     Paddock paddock = builder.build();
-    SpringMeters.monitor(listeners.orderedStream().toList(), paddock, cache -> 0);
+    SpringMeters.monitor(listeners.orderedStream().toList(), paddock);
     return paddock;
   }
 
@@ -148,8 +145,8 @@ public final class PaddockAutoConfiguration {
     Paddock.Builder builder =
         Paddock.newBuilder().closeOnShutdown(false).startWithoutStore(!properties.isRequireRedis());
 
-    set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
-    set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
+    CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
+    CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
     listeners.orderedStream().forEach(builder::listener);
     customizers.orderedStream().forEach(each -> each.customize(builder));
     return builder;
@@ -164,29 +161,19 @@ public final class PaddockAutoConfiguration {
       ObjectProvider<LeaseListener> listeners) {
     LeaseLock.Builder builder =
         LeaseLock.newBuilder().startWithoutStore(!properties.isRequireRedis());
-    set("leases.holder", properties.getLeases().getHolder(), builder::holder);
-    set("leases.token-epoch", properties.getLeases().getTokenEpoch(), builder::tokenEpoch);
+    CacheOptions.set("leases.holder", properties.getLeases().getHolder(), builder::holder);
+    CacheOptions.set(
+        "leases.token-epoch", properties.getLeases().getTokenEpoch(), builder::tokenEpoch);
     String uri = properties.getLeases().getUri();
     if (uri == null) {
       builder.store(FactoryStores.forLocks(factories.getIfUnique()));
     } else {
       builder.store(uri);
     }
-    set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
-    set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
+    CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
+    CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
     listeners.orderedStream().forEach(builder::listener);
     return builder.build();
-  }
-
-  static <T> void set(String name, @Nullable T value, java.util.function.Consumer<T> setter) {
-    if (value == null) {
-      return;
-    }
-    try {
-      setter.accept(value);
-    } catch (IllegalArgumentException e) {
-      throw new InvalidPropertyException("paddock." + name, value, e);
-    }
   }
 
   /** Spring's cache. */
@@ -212,7 +199,7 @@ public final class PaddockAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     ValueCodecs paddockValueCodecs(PaddockProperties properties) {
-      return Json.choose(properties.getJson());
+      return JsonCodecs.choose(properties.getJson());
     }
 
     @Bean
@@ -226,13 +213,14 @@ public final class PaddockAutoConfiguration {
         ConfigurableBeanFactory beans) {
       ClassLoader loader = beans.getBeanClassLoader();
       return new PaddockCacheManager(
-          paddock,
-          properties,
-          methods,
-          codecs,
-          customizers.orderedStream().toList(),
-          () -> errorHandler(interceptors),
-          loader == null ? PaddockCacheManager.class.getClassLoader() : loader);
+          new ManagedCaches(
+              paddock,
+              properties,
+              methods,
+              codecs,
+              customizers.orderedStream().toList(),
+              () -> errorHandler(interceptors),
+              loader == null ? PaddockCacheManager.class.getClassLoader() : loader));
     }
 
     private static CacheErrorHandler errorHandler(ObjectProvider<CacheInterceptor> interceptors) {
@@ -356,6 +344,16 @@ public final class PaddockAutoConfiguration {
     }
   }
 
+  /** Reads the property as a boolean: a property condition would take "off" for true. */
+  static final class Enabled implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return Binder.get(context.getEnvironment())
+          .bind("paddock.enabled", Boolean.class)
+          .orElseGet(() -> true);
+    }
+  }
+
   /** Not where the application names a cache of Spring Boot's. */
   static final class NoOtherCacheType implements Condition {
     NoOtherCacheType() {}
@@ -414,59 +412,6 @@ public final class PaddockAutoConfiguration {
     @Override
     public int getOrder() {
       return Ordered.HIGHEST_PRECEDENCE;
-    }
-  }
-
-  /** Which library makes JSON. */
-  static final class Json {
-    /** What each needs. An image without reflection on these would find none. */
-    static final List<String> CLASSES_3 =
-        List.of("dev.paddock.jackson.JacksonCodec", "tools.jackson.databind.json.JsonMapper");
-
-    static final List<String> CLASSES_2 =
-        List.of(
-            "dev.paddock.jackson2.Jackson2Codec", "com.fasterxml.jackson.databind.ObjectMapper");
-
-    private static final boolean JACKSON_3 = arePresent(CLASSES_3);
-    private static final boolean JACKSON_2 = arePresent(CLASSES_2);
-
-    private Json() {}
-
-    private static boolean arePresent(List<String> names) {
-      for (String name : names) {
-        if (!ClassUtils.isPresent(name, Json.class.getClassLoader())) {
-          return false;
-        }
-      }
-      return true;
-    }
-
-    static ValueCodecs choose(PaddockProperties.Json wanted) {
-      boolean older = String.valueOf(SpringBootVersion.getVersion()).startsWith("3.");
-      boolean use2 =
-          wanted == PaddockProperties.Json.JACKSON2
-              || (wanted == PaddockProperties.Json.AUTO && JACKSON_2 && (older || !JACKSON_3));
-      if (use2 ? !JACKSON_2 : !JACKSON_3) {
-        throw new InvalidPropertyException(
-            "paddock.json",
-            wanted,
-            new IllegalStateException(
-                "add paddock-jackson (Jackson 3) or paddock-jackson2 (Jackson 2), or define a bean"
-                    + " of type ValueCodecs"));
-      }
-      try {
-        ValueCodecs codecs = use2 ? new Jackson2Codecs() : new Jackson3Codecs();
-        var unused = codecs.codecOf(String.class);
-        return codecs;
-      } catch (LinkageError e) {
-        throw new InvalidPropertyException(
-            "paddock.json",
-            wanted,
-            new IllegalStateException(
-                "the parts of Jackson on the class path do not fit together; Jackson 3 needs a newer"
-                    + " jackson-annotations than Spring Boot 3.5 brings",
-                e));
-      }
     }
   }
 }

@@ -4,90 +4,37 @@
  */
 package dev.paddock.spring.boot;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
-import dev.paddock.CacheBuilder;
-import dev.paddock.Paddock;
-import java.lang.reflect.Type;
-import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
-import org.springframework.cache.interceptor.CacheErrorHandler;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
-import org.springframework.util.DigestUtils;
 
 /**
- * Spring's cache manager on a {@link Paddock}: each cache loads a key once in the fleet.
+ * Paddock's own Spring cache manager. Each of its caches loads a key once across all instances.
  *
- * <p>Caches are made by their name when they are first asked for, with the settings {@code
- * paddock.caches.<name>.*} and {@code paddock.defaults.*}; those that have settings of their own
- * are made at the start. {@link Cache#getNativeCache()} is the {@link dev.paddock.Cache}, for what
- * Spring's interface does not have: stale values, bulk reads, a refresh.
+ * <p>A cache is created when it is first used, from {@code paddock.caches.<name>.*} and {@code
+ * paddock.defaults.*}. Those with settings of their own are created at startup. {@link
+ * Cache#getNativeCache()} returns the {@link dev.paddock.Cache}, which adds stale values, bulk
+ * reads and refreshes.
  *
- * <p>Thread-safe. It closes nothing; the {@link Paddock} is closed by who made it. While Redis is
- * gone, reads are answered by the methods behind the caches, and writes throw.
+ * <p>This class is thread-safe, and does not close its {@link dev.paddock.Paddock}. While Redis is
+ * down, reads run the cached method and writes throw.
  */
 public final class PaddockCacheManager implements CacheManager, ApplicationContextAware {
-  private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
-  private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
-  private static final int NAME_MAX = 100;
-  private static final Duration TAG_LAG = Duration.ofSeconds(1);
+  private final ManagedCaches caches;
 
-  private final Paddock paddock;
-  private final PaddockProperties properties;
-  private final CacheMethods methods;
-  private final ValueCodecs codecs;
-  private final List<PaddockCacheCustomizer> customizers;
-  private final Supplier<CacheErrorHandler> errors;
-  private final ClassLoader loader;
-  private final Map<String, Cache> caches = new ConcurrentHashMap<>();
-  private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
-  private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
-  private volatile List<String> packages = List.of();
-
-  PaddockCacheManager(
-      Paddock paddock,
-      PaddockProperties properties,
-      CacheMethods methods,
-      ValueCodecs codecs,
-      List<PaddockCacheCustomizer> customizers,
-      Supplier<CacheErrorHandler> errors,
-      ClassLoader loader) {
-    this.paddock = paddock;
-    this.properties = properties;
-    this.methods = methods;
-    this.codecs = codecs;
-    this.customizers = List.copyOf(customizers);
-    this.errors = errors;
-    this.loader = loader;
+  PaddockCacheManager(ManagedCaches caches) {
+    this.caches = caches;
   }
 
   @Override
   public void setApplicationContext(ApplicationContext context) {
-    springSettings = RedisCacheSettings.of(context);
-    BeanFactory beans = context.getAutowireCapableBeanFactory();
-    if (AutoConfigurationPackages.has(beans)) {
-      packages = AutoConfigurationPackages.get(beans);
-    }
-    for (String name : properties.getCaches().keySet()) {
-      open(name);
-    }
+    caches.start(context);
   }
 
   /**
-   * Returns a cache, made now if it was not there.
+   * Returns a cache, and creates it if necessary.
    *
    * @param name not empty and without control characters
    * @return the cache
@@ -95,181 +42,16 @@ public final class PaddockCacheManager implements CacheManager, ApplicationConte
    */
   @Override
   public Cache getCache(String name) {
-    return open(name);
-  }
-
-  Paddock paddock() {
-    return paddock;
-  }
-
-  void recordIn(OutboxRecorder recorder) {
-    outbox = recorder;
-  }
-
-  private Cache open(String name) {
-    Cache found = caches.get(name);
-    return found != null ? found : caches.computeIfAbsent(name, this::make);
-  }
-
-  private Cache make(String name) {
-    PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
-    PaddockProperties.CacheSettings defaults = properties.getDefaults();
-    ValueTypes types = methods.types(name);
-    if (own != null) {
-      declareTypes(name, own, types);
-    }
-    types.open(codecs, schemaVersion(name, own, defaults), loader, packages);
-    CacheBuilder<Object, Object> builder = paddock.cache(engineName(name), types);
-    CacheOptions.apply(name, properties, builder);
-    customizers.forEach(each -> each.customize(name, builder));
-    RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
-    boolean computedTtl = applySpringSettings(spring, builder);
-    PrefixedKeys keys = new PrefixedKeys(spring);
-    boolean standardKeys = unlessSet(() -> builder.keyFormat(keys));
-    // Spring's caches can always be cleared.
-    unlessSet(() -> builder.tagLag(TAG_LAG));
-    unlessSet(() -> builder.coolDown(Duration.ZERO));
-    boolean background =
-        setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
-    unlessSet(() -> builder.refreshOnCaller(!background));
-    boolean waitsForLoad =
-        unlessSet(
-            () ->
-                builder.maxWait(
-                    setting(
-                        name,
-                        PaddockProperties.CacheSettings::getMaxLoadTime,
-                        DEFAULT_MAX_LOAD_TIME)));
-    dev.paddock.Cache<Object, Object> cache;
-    try {
-      cache = builder.build();
-    } catch (IllegalStateException e) {
-      throw new InvalidPropertyException("paddock.caches." + name, e);
-    }
-    if (!standardKeys && spring.computesPrefix()) {
-      cache.setEnabled(false);
-      new CacheWarnings(name)
-          .once(
-              keys,
-              "caching is off, because a custom keyFormat can't be combined with a computed"
-                  + " prefix. Move the prefix into the key format, or remove the key format");
-    }
-    // A loader set on the builder runs without call options, so its values could not be tagged.
-    boolean tagged =
-        standardKeys
-            && spring.computesPrefix()
-            && cache.configuration().loader() == null
-            && cache.configuration().bulkLoader() == null;
-    if (tagged) {
-      cache = PrefixTagging.around(cache, keys);
-    }
-    SpringCache.Policy policy =
-        new SpringCache.Policy(
-            waitsForLoad
-                ? cache.options().maxWait(cache.configuration().maxLoadTime())
-                : cache.options(),
-            standardKeys ? keys::bind : key -> key,
-            tagged ? keys::currentTag : () -> null,
-            computedTtl ? spring : null,
-            setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
-            row -> outbox.record(row));
-    return new SpringCache(
-        name, cache, types, policy, new TransactionalReads(name, methods), errors);
-  }
-
-  /** Escapes colons, so that cache "a:b" can't collide with key "b:1" of cache "a". */
-  static String engineName(String name) {
-    String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
-    if (escaped.length() <= NAME_MAX) {
-      return escaped;
-    }
-    return escaped.substring(0, escaped.offsetByCodePoints(0, 30))
-        + "~"
-        + DigestUtils.md5DigestAsHex(name.getBytes(UTF_8));
-  }
-
-  /** Fills the options that are still unset. Returns whether Spring's TTL function applies. */
-  private static boolean applySpringSettings(
-      RedisCacheSettings spring, CacheBuilder<Object, Object> builder) {
-    unlessSet(() -> builder.keyPrefix(spring.fixedPrefix()));
-    if (!spring.configuration().getAllowCacheNullValues()) {
-      unlessSet(() -> builder.negativeTimeToLive(Duration.ZERO));
-    }
-    Duration ttl = spring.computesTimeToLive() ? DEFAULT_TTL : spring.timeToLive("", null);
-    if (ttl == null || !unlessSet(() -> builder.timeToLive(ttl))) {
-      return false;
-    }
-    unlessSet(() -> builder.jitter(0));
-    return spring.computesTimeToLive();
-  }
-
-  private <T> T setting(
-      String name, Function<PaddockProperties.CacheSettings, @Nullable T> getter, T otherwise) {
-    PaddockProperties.CacheSettings own = properties.getCaches().get(name);
-    T value = own == null ? null : getter.apply(own);
-    if (value == null) {
-      value = getter.apply(properties.getDefaults());
-    }
-    return value == null ? otherwise : value;
-  }
-
-  private void declareTypes(
-      String name, PaddockProperties.NamedCacheSettings own, ValueTypes types) {
-    for (int i = 0; i < own.getTypes().size(); i++) {
-      String property = "paddock.caches." + name + ".types[" + i + "]";
-      String text = own.getTypes().get(i);
-      try {
-        Type type = TypeNames.parse(text, loader);
-        if (!TypeNames.isClosed(type)) {
-          throw new IllegalArgumentException("it must name a type that says what is stored");
-        }
-        types.declare(type, property);
-      } catch (IllegalArgumentException e) {
-        throw new InvalidPropertyException(property, text, e);
-      }
-    }
-  }
-
-  private static int schemaVersion(
-      String name,
-      PaddockProperties.@Nullable NamedCacheSettings own,
-      PaddockProperties.CacheSettings defaults) {
-    Integer version = own == null ? null : own.getSchemaVersion();
-    String property = "paddock.caches." + name + ".schema-version";
-    if (version == null) {
-      version = defaults.getSchemaVersion();
-      property = "paddock.defaults.schema-version";
-    }
-    if (version == null) {
-      return 0;
-    }
-    if (version < 0 || version > 999_999_999) {
-      throw new InvalidPropertyException(
-          property,
-          version,
-          new IllegalArgumentException("schemaVersion must be between 0 and 999999999"));
-    }
-    return version;
+    return caches.getCache(name);
   }
 
   /**
-   * Returns the names of the caches that have been made so far.
+   * Returns the names of the caches that have been created so far.
    *
-   * @return the names, in order
+   * @return the names, sorted
    */
   @Override
   public Collection<String> getCacheNames() {
-    return new TreeSet<>(caches.keySet());
-  }
-
-  /** Sets an option for which there is no property, or none was given; a customizer's counts. */
-  private static boolean unlessSet(Runnable setter) {
-    try {
-      setter.run();
-      return true;
-    } catch (IllegalStateException e) {
-      // Set already: options can be set once, and there is no asking.
-      return false;
-    }
+    return caches.getCacheNames();
   }
 }

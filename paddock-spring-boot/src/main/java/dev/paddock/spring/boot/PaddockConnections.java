@@ -11,7 +11,6 @@ import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.StaticCredentialsProvider;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -27,7 +26,6 @@ import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConverters;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Leads to the application's Redis: with the client resources, options (TLS by SSL bundles is among
@@ -179,15 +177,12 @@ final class PaddockConnections {
               + " dev.paddock.spi.StoreFactory");
     }
     // There is no accessor, and what accessors return then is localhost.
-    Field field = ReflectionUtils.findField(LettuceConnectionFactory.class, "configuration");
-    if (field != null && field.trySetAccessible()) {
-      Object source = ReflectionUtils.getField(field, factory);
-      if (source instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
-        throw new IllegalStateException(
-            "Paddock does not know which node of a static list is the primary: name it by"
-                + " spring.data.redis.host, use Sentinels, or define a bean of type"
-                + " dev.paddock.spi.StoreFactory");
-      }
+    if (SpringInternals.configuration(factory)
+        instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
+      throw new IllegalStateException(
+          "Paddock does not know which node of a static list is the primary: name it by"
+              + " spring.data.redis.host, use Sentinels, or define a bean of type"
+              + " dev.paddock.spi.StoreFactory");
     }
   }
 }

@@ -52,7 +52,7 @@ import org.springframework.lang.Nullable;
 final class PaddockEndpoint {
   private static final int HOT_KEYS = 10;
 
-  private record Known(Paddock paddock, Cache<?, ?> cache, boolean adopted, int queued) {}
+  private record Known(Paddock paddock, Cache<?, ?> cache, boolean adopted) {}
 
   private final ConfigurableListableBeanFactory beans;
   private final HotKeys hotKeys;
@@ -97,7 +97,7 @@ final class PaddockEndpoint {
             .flatMap(engine -> engine.loadLimits().stream())
             .map(PaddockEndpoint::describe)
             .toList());
-    Protection.existing(beans, Protection.class)
+    Beans.existing(beans, Protection.class)
         .forEach(protection -> all.put("protection", protection.summary().describe()));
     return all;
   }
@@ -156,21 +156,20 @@ final class PaddockEndpoint {
 
   private Map<String, Known> caches() {
     Map<String, Known> all = new LinkedHashMap<>();
-    for (Paddock paddock : Protection.existing(beans, Paddock.class)) {
+    for (Paddock paddock : Beans.existing(beans, Paddock.class)) {
       paddock
           .caches()
-          .forEach(
-              cache ->
-                  all.putIfAbsent(
-                      cache.name(), new Known(paddock, cache, false, cache.queuedInvalidations())));
+          .forEach(cache -> all.putIfAbsent(cache.name(), new Known(paddock, cache, false)));
     }
     Protection.adoptedStores(beans)
-        .flatMap(store -> store.caches().stream())
         .forEach(
-            cache ->
-                all.putIfAbsent(
-                    cache.name(),
-                    new Known(cache.paddock(), cache.engine(), true, cache.replay().size())));
+            store ->
+                store
+                    .caches()
+                    .forEach(
+                        cache ->
+                            all.putIfAbsent(
+                                cache.name(), new Known(store.paddock(), cache.engine(), true))));
     return all;
   }
 
@@ -195,7 +194,7 @@ final class PaddockEndpoint {
     PaddockState state = known.paddock.state(cache.name());
     Map<String, Object> now = new LinkedHashMap<>();
     now.put("flights", state.flights());
-    now.put("queuedInvalidations", known.queued);
+    now.put("queuedInvalidations", cache.queuedInvalidations());
     now.put("leasesHeld", state.leasesHeld());
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());

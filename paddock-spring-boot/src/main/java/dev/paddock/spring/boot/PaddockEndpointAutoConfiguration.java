@@ -42,7 +42,7 @@ public final class PaddockEndpointAutoConfiguration {
 
   /** Of those locks that are in use: a look makes none, which would connect. */
   private static List<Lease> leasesHeld(ConfigurableListableBeanFactory beans) {
-    return Protection.existing(beans, LeaseLock.class).stream()
+    return Beans.existing(beans, LeaseLock.class).stream()
         .flatMap(lock -> lock.held().stream())
         .toList();
   }

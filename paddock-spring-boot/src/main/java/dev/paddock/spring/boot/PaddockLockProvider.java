@@ -57,7 +57,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     try {
       return leases
           .tryAcquire(prefix + configuration.getName(), options)
-          .map(lease -> new Held(lease, CurrentLease.enter(lease), configuration));
+          .map(lease -> new Held(lease, LeasedScopes.enter(lease), configuration));
     } catch (StoreException e) {
       throw new LockException("Cannot acquire lock " + configuration.getName(), e);
     }
@@ -70,9 +70,9 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
 
   private static final class Held extends AbstractSimpleLock {
     private final Lease lease;
-    private final CurrentLease.Scope scope;
+    private final LeasedScopes.Scope scope;
 
-    Held(Lease lease, CurrentLease.Scope scope, LockConfiguration configuration) {
+    Held(Lease lease, LeasedScopes.Scope scope, LockConfiguration configuration) {
       super(configuration);
       this.lease = lease;
       this.scope = scope;

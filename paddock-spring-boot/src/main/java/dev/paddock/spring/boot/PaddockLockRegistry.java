@@ -71,7 +71,7 @@ public final class PaddockLockRegistry implements LockRegistry {
 
   private record Owner(String name, Thread thread) {}
 
-  private record Hold(Lease lease, CurrentLease.Scope scope, int count) {
+  private record Hold(Lease lease, LeasedScopes.Scope scope, int count) {
     Hold plus(int change) {
       return new Hold(lease, scope, count + change);
     }
@@ -126,7 +126,7 @@ public final class PaddockLockRegistry implements LockRegistry {
       do {
         Optional<Lease> lease = request(Math.min(left, WAIT_SLICE_NANOS), interruptibly);
         if (lease.isPresent()) {
-          holds.put(owner, new Hold(lease.get(), CurrentLease.enter(lease.get()), 1));
+          holds.put(owner, new Hold(lease.get(), LeasedScopes.enter(lease.get()), 1));
           return true;
         }
         left -= WAIT_SLICE_NANOS;

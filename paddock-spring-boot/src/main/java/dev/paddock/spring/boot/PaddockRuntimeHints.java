@@ -19,6 +19,7 @@ import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
+import org.springframework.data.redis.cache.BatchStrategies;
 import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
@@ -45,8 +46,7 @@ final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
                       .reflection()
                       .registerType(provider.type(), MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS));
     }
-    for (List<String> names :
-        List.of(PaddockAutoConfiguration.Json.CLASSES_3, PaddockAutoConfiguration.Json.CLASSES_2)) {
+    for (List<String> names : List.of(JsonCodecs.CLASSES_3, JsonCodecs.CLASSES_2)) {
       names.forEach(name -> hints.reflection().registerTypeIfPresent(loader, name, type -> {}));
     }
     hints.reflection().registerType(SimpleKey.class, type -> type.withField("params"));
@@ -61,18 +61,16 @@ final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     for (Class<?> type :
         List.of(
             RedisCacheManager.class,
+            RedisCacheManager.RedisCacheManagerBuilder.class,
+            BatchStrategies.scan(1).getClass(),
             RedisCache.class,
             TransactionAwareCacheDecorator.class,
             TransactionAwareCacheManagerProxy.class,
             CompositeCacheManager.class,
             AbstractCacheResolver.class,
-            ClassUtils.resolveClassName(AdoptedWriter.DEFAULT_WRITER, loader))) {
+            ClassUtils.resolveClassName(SpringInternals.DEFAULT_WRITER, loader))) {
       ReflectionUtils.doWithFields(type, hints.reflection()::registerField);
     }
-    hints
-        .reflection()
-        .registerTypeIfPresent(
-            loader, BackgroundWrites.TYPE, MemberCategory.INVOKE_DECLARED_METHODS);
     for (Class<?> callback : TransactionAwareCacheDecorator.class.getNestMembers()) {
       hints
           .reflection()

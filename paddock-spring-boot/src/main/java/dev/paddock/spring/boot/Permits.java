@@ -4,28 +4,23 @@
  */
 package dev.paddock.spring.boot;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
-
-import dev.paddock.AsyncLoader;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadLimit;
-import dev.paddock.Otherwise;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Grant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Applies a cache's load limit to a method that runs outside the engine because its result is not
- * shared. The permit is that of a load of a random key, which stores nothing.
- */
-@SuppressWarnings("FutureReturnValueIgnored")
+/** Applies a cache's load limit to a method whose result is neither shared nor stored. */
+@SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class Permits {
   private Permits() {}
 
@@ -35,16 +30,19 @@ final class Permits {
     if (engine == null || engine.configuration().loadLimit() == null) {
       return method.get();
     }
-    CompletableFuture<Object> done = new CompletableFuture<>();
-    try {
-      return within(acquire(engine, done).get(), method);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    CompletableFuture<Claim.Answer> answer = Coordinator.of(engine).acquirePermit(true).answer();
+    await(answer);
+    if (answer.isCancelled()) {
       throw new TooManyLoadsException("interrupted while waiting for a load permit");
-    } catch (ExecutionException e) {
-      throw SharedLoad.unchecked(requireNonNull(e.getCause()));
+    }
+    Grant permit = permit(answer);
+    if (permit == null) {
+      return method.get();
+    }
+    try {
+      return within(permit.scope(), method);
     } finally {
-      done.complete(new byte[0]);
+      permit.skip(null);
     }
   }
 
@@ -54,40 +52,48 @@ final class Permits {
     if (engine == null || engine.configuration().loadLimit() == null) {
       return Workers.start(method);
     }
-    CompletableFuture<Object> done = new CompletableFuture<>();
+    Coordinator coordinator = Coordinator.of(engine);
+    CompletableFuture<Claim.Answer> answer = coordinator.acquirePermit(false).answer();
     CompletableFuture<@Nullable Object> result =
-        acquire(engine, done).thenCompose(scope -> within(scope, method));
-    result.whenComplete((value, failure) -> done.complete(new byte[0]));
+        answer
+            .handleAsync((found, failure) -> start(permit(answer), method), coordinator.executor())
+            .thenCompose(running -> running)
+            .copy();
+    result.whenComplete((value, failure) -> answer.cancel(false));
     return result;
   }
 
-  @SuppressWarnings("unchecked")
-  private static CompletableFuture<Executor> acquire(
-      dev.paddock.Cache<?, ?> cache, CompletableFuture<Object> done) {
-    var engine = (dev.paddock.Cache<Object, Object>) cache;
-    CompletableFuture<Executor> granted = new CompletableFuture<>();
-    AsyncLoader<Object, Object> hold =
-        (key, context) -> {
-          context.skipCaching();
-          granted.complete(LoadLimit.currentScope());
-          return done;
-        };
-    byte[] key = ("pdk:adopted:permit:" + UUID.randomUUID()).getBytes(UTF_8);
-    Workers.start(
-            () ->
-                engine.getAsync(
-                    key, hold, engine.options().expectMiss().otherwise(Otherwise.fail())))
-        .whenComplete(
-            (value, failure) -> {
-              Throwable cause = failure == null ? null : Workers.unwrap(failure);
-              if (cause instanceof TooManyLoadsException || cause instanceof FillTimeoutException) {
-                granted.completeExceptionally(cause);
-              } else {
-                // The engine is closed, or a custom key format rejects the key.
-                granted.complete(Runnable::run);
-              }
-            });
-    return granted;
+  private static CompletableFuture<@Nullable Object> start(
+      @Nullable Grant permit, Supplier<CompletableFuture<@Nullable Object>> method) {
+    return permit == null
+        ? Workers.start(method)
+        : Workers.start(() -> within(permit.scope(), method))
+            .whenComplete((value, failure) -> permit.skip(null));
+  }
+
+  /** Waits for a claim to end. An interrupt withdraws it, and the thread keeps its flag. */
+  static void await(CompletableFuture<Claim.Answer> answer) {
+    try {
+      answer.handle((found, failure) -> true).get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      answer.cancel(false);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Returns null if the cache is switched off or closed, and so limits nothing. */
+  private static @Nullable Grant permit(CompletableFuture<Claim.Answer> answer) {
+    try {
+      return answer.join() instanceof Grant grant ? grant : null;
+    } catch (CompletionException e) {
+      Throwable cause = Workers.unwrap(e);
+      if (cause instanceof TooManyLoadsException || cause instanceof FillTimeoutException) {
+        throw (RuntimeException) cause;
+      }
+      return null;
+    }
   }
 
   /** Runs a task in a {@link LoadLimit#currentScope() scope}, so that its loads count as nested. */

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot;
 import dev.paddock.Cache;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
+import dev.paddock.internal.claim.Coordinator;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -32,7 +33,7 @@ final class PrefixTagging implements InvocationHandler {
     return (Cache<Object, Object>)
         Proxy.newProxyInstance(
             Cache.class.getClassLoader(),
-            new Class<?>[] {Cache.class},
+            new Class<?>[] {Cache.class, Coordinator.Source.class},
             new PrefixTagging(target, keys));
   }
 

@@ -4,11 +4,12 @@
  */
 package dev.paddock.spring.boot;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.paddock.CacheConfiguration;
-import dev.paddock.LoadLimit;
+import dev.paddock.internal.claim.Grant;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +28,9 @@ interface ProtectedEntry {
     return engine().configuration();
   }
 
-  /** Called by the loader. Loads that start in the returned scope share its permit. */
-  default Executor scope() {
-    return LoadLimit.currentScope();
+  /** The grant under which the loader runs, if the engine does not run it itself. */
+  default @Nullable Grant grant() {
+    return null;
   }
 
   /**
@@ -52,8 +53,8 @@ interface ProtectedEntry {
   }
 
   /** Whether an eviction is known to have kept the loaded value out of the cache. */
-  default boolean wasRefused() {
-    return false;
+  default CompletableFuture<Boolean> wasRefused() {
+    return completedFuture(false);
   }
 
   /** Whether equal ids prove that two callers want the same value. */

@@ -7,7 +7,9 @@ package dev.paddock.spring.boot;
 import static java.util.Objects.requireNonNull;
 
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -35,7 +37,7 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
   private static final ThreadLocal<Boolean> UPDATING = ThreadLocal.withInitial(() -> false);
 
   private final transient Supplier<Protection> protection;
-  private volatile boolean outbox;
+  private transient volatile @Nullable CallObserver observer;
 
   ProtectingCacheInterceptor(
       CacheInterceptor original, BeanFactory beans, Supplier<Protection> protection) {
@@ -46,14 +48,8 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
     setBeanFactory(beans);
   }
 
-  /** Describes the {@code sync} call that is asking a cache to load, or else a call by hand. */
-  static Caller currentCaller(Object loader) {
-    CachedCall call = CALL.get();
-    return call != null ? call.caller() : new Caller(Cache.class, new Object[] {loader}, false);
-  }
-
-  void enableOutbox() {
-    outbox = true;
+  void observe(CallObserver calls) {
+    observer = calls;
   }
 
   Protection protection() {
@@ -66,14 +62,15 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
     CachedCall call = new CachedCall(this, () -> as(null, invoker), method, args);
     CacheOperationInvoker execution =
         () -> as(call, () -> super.execute(call, target, method, args));
-    return outbox ? OutboxCall.run(call, execution) : execution.invoke();
+    CallObserver calls = observer;
+    return calls == null ? execution.invoke() : calls.run(call, execution);
   }
 
   private static @Nullable Object as(@Nullable CachedCall call, CacheOperationInvoker task) {
     CachedCall outer = CALL.get();
     CALL.set(call);
     try {
-      return task.invoke();
+      return Caller.during(call == null ? null : call::caller, task::invoke);
     } finally {
       CALL.set(outer);
     }
@@ -117,6 +114,9 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
                 cache,
                 key,
                 () -> {
+                  if (SharedLoad.current() == outer && observed.rejectHit()) {
+                    return replaceUnreadable(cache, key, loader);
+                  }
                   if (observed.reply() != null && SharedLoad.current() == outer) {
                     call.report(cache);
                   }
@@ -125,6 +125,28 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
                           observed.limitedEngine(), () -> callUnchecked(loader))
                       : loader.call();
                 }));
+  }
+
+  /**
+   * The error handler has swallowed the failure to deserialize a hit. Spring would now run the
+   * method without storing its result, for every caller until the value expires.
+   */
+  private static <T> @Nullable T replaceUnreadable(Cache cache, Object key, Callable<T> loader)
+      throws Exception {
+    List<@Nullable T> own = new ArrayList<>(1);
+    try {
+      return cache.get(
+          key,
+          () -> {
+            own.add(loader.call());
+            return own.get(0);
+          });
+    } catch (Cache.ValueRetrievalException e) {
+      throw e.getCause() instanceof Exception cause ? cause : e;
+    } catch (RuntimeException e) {
+      // The error handler has heard of this call already.
+      return own.isEmpty() ? loader.call() : own.get(0);
+    }
   }
 
   private static <T> @Nullable T callUnchecked(Callable<T> loader) {
@@ -141,12 +163,12 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
       put(cache, key, value);
       return;
     }
-    OutboxRows rows = outbox ? OutboxRows.current() : null;
-    int before = rows == null ? 0 : rows.count();
-    WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
-    if (rows != null && rows.count() == before) {
-      // A transaction-aware cache has deferred the put.
-      OutboxCall.record(cache, key);
+    Runnable update = () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
+    CallObserver calls = observer;
+    if (calls == null) {
+      update.run();
+    } else {
+      calls.update(cache, key, update);
     }
   }
 
@@ -160,7 +182,7 @@ final class ProtectingCacheInterceptor extends CacheInterceptor {
   protected <T> CompletableFuture<T> doRetrieve(
       Cache cache, Object key, Supplier<CompletableFuture<T>> loader) {
     if (!(Protection.nativeCache(cache) instanceof RedisCacheWriter writer
-        && AdoptedWriter.isProxy(writer)
+        && AdoptedWriter.isAdopted(writer)
         && writer.supportsAsyncRetrieve())) {
       return super.doRetrieve(cache, key, loader);
     }

@@ -10,7 +10,6 @@ import dev.paddock.CacheProblem;
 import dev.paddock.Paddock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -60,20 +59,20 @@ final class Protection implements SmartInitializingSingleton, DisposableBean {
 
   @Override
   public void afterSingletonsInstantiated() {
-    LoadLimitSettings.check(properties);
+    LoadLimits.check(properties);
     for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       beans.registerDependentBean(factory, BEAN_NAME);
     }
-    List<CacheAspectSupport> aspects = existing(beans, CacheAspectSupport.class);
+    List<CacheAspectSupport> aspects = Beans.existing(beans, CacheAspectSupport.class);
     aspects.forEach(aspect -> adoption.adopt(aspect.getCacheResolver()));
     Stream.of(CacheManager.class, CacheResolver.class, Cache.class)
-        .forEach(type -> existing(beans, type).forEach(adoption::adopt));
+        .forEach(type -> Beans.existing(beans, type).forEach(adoption::adopt));
     if (properties.isRequireRedis() && adoption.stores().isEmpty()) {
       beans.getBeansOfType(Paddock.class);
     }
     if (protectsAll()
         && adoption.stores().isEmpty()
-        && !existing(beans, CacheMethods.class).isEmpty()) {
+        && !Beans.existing(beans, CacheMethods.class).isEmpty()) {
       aspects.stream()
           .filter(
               aspect ->
@@ -94,35 +93,21 @@ final class Protection implements SmartInitializingSingleton, DisposableBean {
     adoption.close();
   }
 
-  /** Returns the singletons of a type without creating lazy ones. */
-  static <T> List<T> existing(ConfigurableListableBeanFactory beans, Class<T> type) {
-    return Arrays.stream(beans.getBeanNamesForType(type, false, false))
-        .filter(beans::containsSingleton)
-        .map(name -> beans.getBean(name, type))
-        .toList();
-  }
-
   /** Returns the engines in use: the Paddock bean, and one per adopted connection factory. */
   static List<Paddock> engines(ConfigurableListableBeanFactory beans) {
     return Stream.concat(
-            existing(beans, Paddock.class).stream(),
+            Beans.existing(beans, Paddock.class).stream(),
             adoptedStores(beans).map(AdoptedStore::paddock))
         .toList();
   }
 
   static Stream<AdoptedStore> adoptedStores(ConfigurableListableBeanFactory beans) {
-    return existing(beans, Protection.class).stream()
+    return Beans.existing(beans, Protection.class).stream()
         .flatMap(protection -> protection.adoption.stores().stream());
   }
 
-  /** Returns the problems of all engines, and of the writes that bypass them. */
   static List<CacheProblem> problems(ConfigurableListableBeanFactory beans) {
-    return Stream.concat(
-            engines(beans).stream().flatMap(engine -> engine.problems().stream()),
-            adoptedStores(beans)
-                .flatMap(store -> store.caches().stream())
-                .flatMap(cache -> cache.replay().problems()))
-        .toList();
+    return engines(beans).stream().flatMap(engine -> engine.problems().stream()).toList();
   }
 
   Adoption adoption() {
@@ -145,7 +130,7 @@ final class Protection implements SmartInitializingSingleton, DisposableBean {
   void prepare(Cache cache, CacheOperation operation, Method method, Class<?> target) {
     Object backend = nativeCache(cache);
     if (!(backend instanceof dev.paddock.Cache)) {
-      if (!AdoptedWriter.isProxy(backend)) {
+      if (!AdoptedWriter.isAdopted(backend)) {
         adoption.inspect(cache);
       }
     } else if (!(operation instanceof CacheEvictOperation)
@@ -154,7 +139,7 @@ final class Protection implements SmartInitializingSingleton, DisposableBean {
       if (!declared.contains(declaration)) {
         Type type = CacheMethods.valueType(method, target);
         if (type != null) {
-          existing(beans, CacheMethods.class)
+          Beans.existing(beans, CacheMethods.class)
               .forEach(
                   methods ->
                       methods

@@ -20,7 +20,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
@@ -42,7 +41,7 @@ import org.springframework.util.ReflectionUtils;
 
 /** Lists the caches, their modes and the cacheable methods, for the log and the actuator. */
 final class ProtectionSummary {
-  private static final Log log = LogFactory.getLog(ProtectionSummary.class);
+  private static final Log log = Logs.of(ProtectionSummary.class);
   private static final String ADOPTED = "adopted";
   private static final String NATIVE = "native";
   private static final String UNPROTECTED = "unprotected";
@@ -240,7 +239,7 @@ final class ProtectionSummary {
 
   private Verdict judge(@Nullable Object source, String cache) {
     CacheGraph graph = new CacheGraph(source);
-    if (graph.all(PaddockCacheManager.class).findAny().isPresent()) {
+    if (graph.all(ManagedCaches.class).findAny().isPresent()) {
       return Verdict.of(NATIVE);
     }
     if (graph.writerFields().isEmpty()) {
@@ -254,7 +253,7 @@ final class ProtectionSummary {
     if (!new AdoptedOptions(cache, properties).isAdopted()) {
       return Verdict.unprotected("adoption is switched off for cache " + cache, false);
     }
-    if (graph.writerFields().stream().anyMatch(field -> AdoptedWriter.isProxy(field.writer()))) {
+    if (graph.writerFields().stream().anyMatch(field -> AdoptedWriter.isAdopted(field.writer()))) {
       return Verdict.of(ADOPTED);
     }
     return Verdict.unprotected(

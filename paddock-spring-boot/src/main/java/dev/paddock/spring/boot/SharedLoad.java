@@ -7,7 +7,10 @@ package dev.paddock.spring.boot;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadLimit;
+import dev.paddock.internal.claim.Grant;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -80,6 +83,18 @@ final class SharedLoad {
   /** Returns the load whose method this thread is running. */
   static @Nullable SharedLoad current() {
     return CURRENT.get();
+  }
+
+  /** Returns the grants of the loads whose methods this thread is inside. */
+  static List<Grant> grants() {
+    List<Grant> grants = new ArrayList<>(0);
+    for (SharedLoad load = CURRENT.get(); load != null; load = load.parent) {
+      Grant grant = load.running ? load.entry.grant() : null;
+      if (grant != null) {
+        grants.add(grant);
+      }
+    }
+    return grants;
   }
 
   @Nullable Object get(Supplier<@Nullable Object> method) {
@@ -178,7 +193,8 @@ final class SharedLoad {
   private void begin() {
     startNanos = System.nanoTime();
     running = true;
-    scope = entry.scope();
+    Grant grant = entry.grant();
+    scope = grant == null ? LoadLimit.currentScope() : grant.scope();
     RUNNING.put(entry.id(), this);
   }
 

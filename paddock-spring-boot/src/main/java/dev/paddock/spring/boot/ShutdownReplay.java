@@ -4,9 +4,10 @@
  */
 package dev.paddock.spring.boot;
 
+import dev.paddock.Paddock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
@@ -43,24 +44,23 @@ final class ShutdownReplay implements SmartLifecycle {
   @Override
   public void stop() {
     running = false;
-    Stream<CompletableFuture<?>> adopted =
-        Protection.adoptedStores(beans)
-            .flatMap(store -> store.caches().stream())
-            .map(cache -> cache.replay().flush());
-    Stream<CompletableFuture<?>> engines =
+    CompletableFuture<?>[] replays =
         Protection.engines(beans).stream()
-            .map(
-                engine ->
-                    Workers.start(
-                        () ->
-                            engine
-                                .invalidator()
-                                .flush()
-                                .toCompletableFuture()
-                                .thenApply(ended -> null)));
+            .map(engine -> Workers.start(() -> flush(engine)))
+            .toArray(CompletableFuture[]::new);
+    // Fills and releases in the background would otherwise leave their leases behind.
+    CompletableFuture<?>[] commands =
+        Protection.adoptedStores(beans)
+            .map(store -> store.route().idle())
+            .toArray(CompletableFuture[]::new);
     // Each queue logs what it still holds when it is closed.
     Workers.awaitQuietly(
-        CompletableFuture.allOf(Stream.concat(adopted, engines).toArray(CompletableFuture[]::new)),
+        CompletableFuture.allOf(
+            CompletableFuture.allOf(replays), CompletableFuture.allOf(commands)),
         LIMIT);
+  }
+
+  private static CompletableFuture<@Nullable Object> flush(Paddock engine) {
+    return engine.invalidator().flush().toCompletableFuture().thenApply(ended -> null);
   }
 }

@@ -38,7 +38,7 @@ import org.springframework.cache.support.SimpleValueWrapper;
  * the only exception that a lenient {@link CacheErrorHandler} does not turn into a call of the
  * method, by each caller for itself. Redis being gone is no failure of a read.
  */
-final class SpringCache implements Cache {
+final class SpringCache implements Cache, NativeCaching {
   private final String name;
   private final dev.paddock.Cache<Object, Object> cache;
   private final ValueTypes types;
@@ -135,6 +135,7 @@ final class SpringCache implements Cache {
   @Override
   @SuppressWarnings("unchecked") // the caller knows what its loader returns
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
+    OutboxDeliveries.await();
     if (!mayStore()) {
       ValueWrapper found = get(key);
       if (found != null) {
@@ -250,6 +251,7 @@ final class SpringCache implements Cache {
    * refreshed.
    */
   private @Nullable ValueWrapper look(Object key) {
+    OutboxDeliveries.await();
     try {
       return wrapped(cache.lookup(key));
     } catch (StoreException e) {
@@ -270,6 +272,7 @@ final class SpringCache implements Cache {
   }
 
   private CompletableFuture<@Nullable ValueWrapper> lookAsync(Object bound) {
+    OutboxDeliveries.await();
     return cache
         .lookupAsync(bound)
         .handle(
@@ -416,6 +419,7 @@ final class SpringCache implements Cache {
   }
 
   private void store(Object bound, @Nullable Object value, @Nullable Duration ttl) {
+    OutboxDeliveries.await();
     Object copy = value == null ? null : types.snapshot(value);
     if (value != null && copy == null) {
       // The previous value must not outlive the put.
@@ -428,6 +432,7 @@ final class SpringCache implements Cache {
   /** At once also inside a transaction, as with Spring's other caches: its answer is the point. */
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
+    OutboxDeliveries.await();
     AtomicBoolean stored = new AtomicBoolean();
     if (value != null) {
       types.expect(value.getClass());

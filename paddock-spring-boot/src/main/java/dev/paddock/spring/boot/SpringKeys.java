@@ -9,7 +9,6 @@ import dev.paddock.KeyFormats;
 import dev.paddock.spring.boot.internal.value.TreeWriter;
 import dev.paddock.spring.boot.internal.value.UnsupportedValueException;
 import java.lang.reflect.Array;
-import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.Date;
@@ -39,9 +38,6 @@ import org.springframework.util.ReflectionUtils;
 final class SpringKeys implements KeyFormat<Object> {
   static final SpringKeys INSTANCE = new SpringKeys();
 
-  /** Spring has no accessor for them, and its toString does not keep them apart. */
-  private static final @Nullable Field PARAMETERS = parameters();
-
   private static final ClassValue<Boolean> HAS_TEXT =
       new ClassValue<>() {
         @Override
@@ -51,14 +47,6 @@ final class SpringKeys implements KeyFormat<Object> {
       };
 
   private SpringKeys() {}
-
-  private static @Nullable Field parameters() {
-    Field field = ReflectionUtils.findField(SimpleKey.class, "params", Object[].class);
-    if (field != null) {
-      ReflectionUtils.makeAccessible(field);
-    }
-    return field;
-  }
 
   @Override
   public byte[] format(Object key) {
@@ -197,13 +185,10 @@ final class SpringKeys implements KeyFormat<Object> {
   }
 
   private static @Nullable Object[] parametersOf(SimpleKey key) {
-    if (PARAMETERS == null) {
+    @Nullable Object[] found = SpringInternals.parameters(key);
+    if (found == null) {
       throw new IllegalStateException(
           "the parameters of Spring's SimpleKey can't be read: give the annotation a key");
-    }
-    @Nullable Object[] found = (Object[]) ReflectionUtils.getField(PARAMETERS, key);
-    if (found == null) {
-      throw new IllegalStateException("Spring's SimpleKey has no parameters");
     }
     return found;
   }

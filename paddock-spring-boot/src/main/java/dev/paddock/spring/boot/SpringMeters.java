@@ -10,7 +10,6 @@ import dev.paddock.jdbc.Outbox;
 import dev.paddock.micrometer.OutboxMetrics;
 import dev.paddock.micrometer.PaddockMetrics;
 import java.util.List;
-import java.util.function.ToIntFunction;
 
 /** Registers the gauges that events cannot feed, if {@code paddock-micrometer} is in use. */
 final class SpringMeters {
@@ -18,10 +17,9 @@ final class SpringMeters {
 
   private SpringMeters() {}
 
-  static void monitor(
-      List<PaddockListener> listeners, Paddock paddock, ToIntFunction<String> queued) {
+  static void monitor(List<PaddockListener> listeners, Paddock paddock) {
     for (PaddockListener listener : metrics(listeners)) {
-      ((PaddockMetrics) listener).monitor(paddock, queued);
+      ((PaddockMetrics) listener).monitor(paddock);
     }
   }
 

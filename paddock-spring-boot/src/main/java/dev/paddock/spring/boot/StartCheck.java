@@ -6,10 +6,10 @@ package dev.paddock.spring.boot;
 
 import java.util.Set;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.cache.CacheManager;
 import org.springframework.core.env.Environment;
 
 /**
@@ -17,18 +17,15 @@ import org.springframework.core.env.Environment;
  * effect.
  */
 final class StartCheck implements SmartInitializingSingleton {
-  private static final Log log = LogFactory.getLog(PaddockAutoConfiguration.class);
+  private static final Log log = Logs.named("PaddockAutoConfiguration");
 
   private final CacheMethods methods;
-  private final PaddockCacheManager manager;
+  private final CacheManager manager;
   private final Set<String> configured;
   private final Environment environment;
 
   StartCheck(
-      CacheMethods methods,
-      PaddockCacheManager manager,
-      Set<String> configured,
-      Environment environment) {
+      CacheMethods methods, CacheManager manager, Set<String> configured, Environment environment) {
     this.methods = methods;
     this.manager = manager;
     this.configured = configured;

@@ -55,7 +55,7 @@ final class SubscriberContexts implements MethodInterceptor {
     return onSubscribe(
         result,
         context -> {
-          subscribed.complete(AsyncResults.withoutTransaction(context));
+          subscribed.complete(Caller.withoutTransaction(context));
           return context;
         });
   }

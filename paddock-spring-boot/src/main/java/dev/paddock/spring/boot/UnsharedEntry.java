@@ -11,14 +11,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A key of an adopted cache that the engine cannot load, as in an outage. Each caller runs the
- * method and Spring's put, but within the load limit.
+ * method within the load limit, and then Spring's put unless that could overtake another write.
  */
 final class UnsharedEntry implements ProtectedEntry {
   private final dev.paddock.Cache<?, ?> engine;
+  private final boolean stores;
   private volatile Runnable put = () -> {};
 
-  UnsharedEntry(dev.paddock.Cache<?, ?> engine) {
+  UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores) {
     this.engine = engine;
+    this.stores = stores;
   }
 
   @Override
@@ -52,7 +54,7 @@ final class UnsharedEntry implements ProtectedEntry {
   /** The put runs after the permit is returned, because it may wait for a Redis timeout. */
   @Override
   public void store(Runnable put) {
-    this.put = put;
+    this.put = stores ? put : () -> {};
   }
 
   @Override

@@ -46,7 +46,7 @@ final class Workers {
 
   /** Waits for a task to end, however it ends. An event loop does not wait. */
   static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
-    if (!onEventLoop()) {
+    if (!task.isDone() && !onEventLoop()) {
       task.handle((value, failure) -> true)
           .completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
           .join();

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class WriterRead {
   private static final ThreadLocal<@Nullable WriterRead> CURRENT = new ThreadLocal<>();
 
-  /** A read that Redis has answered. */
+  /** A read that Redis has answered. An untrusted value counts as a miss. */
   @SuppressWarnings("ArrayRecordComponent")
-  record Reply(AdoptedWriter writer, AdoptedCache cache, byte[] key, byte @Nullable [] value) {}
+  record Reply(AdoptedRead read, byte @Nullable [] value, boolean trusted) {}
 
   private volatile @Nullable Reply reply;
   private final Thread reader = Thread.currentThread();
@@ -28,6 +28,8 @@ final class WriterRead {
   private int reads;
   private volatile @Nullable AdoptedCache asked;
   private byte @Nullable [] replay;
+  private @Nullable Reply synchronizedHit;
+  private boolean rejecting;
 
   static @Nullable WriterRead current() {
     return CURRENT.get();
@@ -59,7 +61,7 @@ final class WriterRead {
       return null;
     }
     // On another thread, a per-call prefix may yield a different key for the same lookup.
-    return reads == 1 || Arrays.equals(key, requireNonNull(reply).key()) ? replay : null;
+    return reads == 1 || Arrays.equals(key, requireNonNull(reply).read().key()) ? replay : null;
   }
 
   void onReply(Reply received) {
@@ -67,6 +69,26 @@ final class WriterRead {
       replier = Thread.currentThread();
       reply = received;
     }
+  }
+
+  void onSynchronizedHit(Reply hit) {
+    synchronizedHit = synchronizedHit == null ? hit : synchronizedHit;
+  }
+
+  /** Marks the bytes that a {@code sync} lookup found as unreadable. False if it found none. */
+  boolean rejectHit() {
+    rejecting = synchronizedHit != null;
+    return rejecting;
+  }
+
+  /** Returns the rejected bytes of a key, once. */
+  byte @Nullable [] takeUnreadable(byte[] key) {
+    Reply hit = synchronizedHit;
+    if (!rejecting || hit == null || !Arrays.equals(hit.read().key(), key)) {
+      return null;
+    }
+    rejecting = false;
+    return hit.value();
   }
 
   /** Whether this is the Redis client's thread that delivered the reply. */

@@ -143,6 +143,7 @@ final class AdoptionIT {
     old.evict("1");
     eventually(() -> !exists("books::1"));
     assertThat(upgraded.library.find("1", () -> "after")).isEqualTo("after");
+    eventually(() -> exists("books::1"));
     assertThat(old.find("1", () -> "cold")).isEqualTo("after");
     upgraded.library.evictAll();
     eventually(() -> !exists("books::1"));
@@ -233,6 +234,7 @@ final class AdoptionIT {
   void hit_isOneCommand() {
     Library library = start(ADOPTED).library;
     library.unless("1", () -> "Tides");
+    eventually(() -> exists("books::1"));
     redis.console().command("CONFIG", "RESETSTAT");
     library.unless("1", () -> "cold");
     assertThat(new String((byte[]) redis.console().command("INFO", "commandstats"), UTF_8).lines())

@@ -36,6 +36,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
 import org.springframework.data.redis.serializer.RedisSerializer;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Makes the same random calls to an application with and without Paddock, and compares answers,
@@ -87,7 +88,7 @@ final class DifferentialIT {
           default -> defaults;
         };
     RedisCacheWriter writer = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
-    if (Fields.read(writer, "asynchronousWrites") != null) {
+    if (ReflectionUtils.findField(writer.getClass(), "asynchronousWrites") != null) {
       // Background writes race with the next call. Version 3 has no API for this setting.
       ReflectionTestUtils.setField(writer, "asynchronousWrites", false);
     }

@@ -94,6 +94,7 @@ final class ReplayIT {
     for (Consumer<String> write : writes) {
       String id = UUID.randomUUID().toString();
       here.find(id, () -> "old");
+      eventually(() -> there.cache("books").get(id) != null);
       rejectWrites(true);
       write.accept(id);
       for (var shape :
@@ -312,7 +313,7 @@ final class ReplayIT {
                 "spring.data.redis.timeout=" + timeout)) {
       Cache books = app.cache("books");
       app.library.find("1", () -> "old");
-      assertThat(books.retrieve("1").join()).isNotNull();
+      eventually(() -> books.retrieve("1").join() != null);
       rejectWrites(true);
       app.library.evictAll();
       eventually(() -> pending() == 1);

@@ -127,7 +127,7 @@ final class ValueTypesTest {
   }
 
   private static ValueTypes instance(Type... declared) {
-    return instance(PaddockAutoConfiguration.Json.choose(PaddockProperties.Json.AUTO), declared);
+    return instance(JsonCodecs.choose(PaddockProperties.Json.AUTO), declared);
   }
 
   private static ValueTypes instance(ValueCodecs codecs, Type... declared) {
