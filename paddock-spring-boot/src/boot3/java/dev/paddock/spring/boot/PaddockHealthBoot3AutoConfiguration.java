@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.Paddock;
+import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.Health;

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.Lease;
+import dev.paddock.spring.boot.internal.lock.LeasedScopes;
 import java.util.Optional;
 
 /**

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot;
 
+import dev.paddock.spring.boot.internal.manager.ManagedCaches;
 import java.util.Collection;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;

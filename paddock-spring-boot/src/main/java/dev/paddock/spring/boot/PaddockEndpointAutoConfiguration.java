@@ -8,6 +8,8 @@ import dev.paddock.HotKeys;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.Paddock;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import java.util.List;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;

@@ -10,6 +10,8 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.lock.LeasedMethod;
+import dev.paddock.spring.boot.internal.lock.LeasedScopes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

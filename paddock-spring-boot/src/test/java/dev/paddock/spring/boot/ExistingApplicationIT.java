@@ -6,6 +6,7 @@ package dev.paddock.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.HotKeys;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.micrometer.PaddockMetrics;
+import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;

@@ -12,6 +12,8 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.LeaseLock;
 import dev.paddock.Otherwise;
 import dev.paddock.Paddock;
+import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.InvalidPropertyFailureAnalyzer;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.time.Duration;
 import java.util.List;

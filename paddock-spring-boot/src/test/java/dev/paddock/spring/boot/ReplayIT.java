@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.StoreException;
 import dev.paddock.micrometer.PaddockMetrics;
+import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

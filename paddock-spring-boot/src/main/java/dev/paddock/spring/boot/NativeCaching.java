@@ -1,8 +1,0 @@
-/*
- * Copyright The Paddock Authors
- * SPDX-License-Identifier: Apache-2.0
- */
-package dev.paddock.spring.boot;
-
-/** Marks Paddock's own manager and its caches, in which there is nothing to adopt. */
-interface NativeCaching {}

@@ -1,0 +1,328 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.paddock.CacheBuilder;
+import dev.paddock.CacheConfiguration;
+import dev.paddock.LoadLimit;
+import dev.paddock.Otherwise;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.DigestUtils;
+import org.springframework.util.unit.DataSize;
+
+/** Which property sets which option of a cache. */
+public final class CacheOptions {
+  private static final List<Option<?>> ALL =
+      List.of(
+          new Option<>(
+              "near-max-entries",
+              CacheSettings::getNearMaxEntries,
+              (b, value) -> b.nearMaxEntries(value),
+              c -> c.nearMaximum()),
+          new Option<>(
+              "near-time-to-live",
+              CacheSettings::getNearTimeToLive,
+              (b, value) -> b.nearTimeToLive(value),
+              c -> c.nearTimeToLive()),
+          new Option<>(
+              "tag-lag", CacheSettings::getTagLag, (b, value) -> b.tagLag(value), c -> c.tagLag()),
+          new Option<>(
+              "tag-skew",
+              CacheSettings::getTagSkew,
+              (b, value) -> b.tagSkew(value),
+              c -> c.tagSkew()),
+          new Option<>(
+              "enabled", CacheSettings::getEnabled, (b, value) -> b.enabled(value), c -> null),
+          new Option<>(
+              "time-to-live",
+              CacheSettings::getTimeToLive,
+              (b, value) -> b.timeToLive(value),
+              c -> c.timeToLive()),
+          new Option<>(
+              "serve-stale-for",
+              CacheSettings::getServeStaleFor,
+              (b, value) -> b.serveStaleFor(value),
+              c -> c.serveStaleFor()),
+          new Option<>(
+              "fail-safe-for",
+              CacheSettings::getFailSafeFor,
+              (b, value) -> b.failSafeFor(value),
+              c -> c.failSafeFor()),
+          new Option<>(
+              "always-fresh",
+              CacheSettings::getAlwaysFresh,
+              (b, on) -> {
+                if (on) {
+                  b.alwaysFresh();
+                }
+              },
+              c -> !c.staleAllowed()),
+          new Option<>(
+              "jitter", CacheSettings::getJitter, (b, value) -> b.jitter(value), c -> c.jitter()),
+          new Option<>(
+              "early-refresh",
+              CacheSettings::getEarlyRefresh,
+              (b, value) -> b.earlyRefresh(value),
+              c -> c.earlyRefresh()),
+          new Option<>(
+              "early-refresh-at",
+              CacheSettings::getEarlyRefreshAt,
+              (b, value) -> b.earlyRefreshAt(value),
+              c -> c.earlyRefreshAt()),
+          new Option<>(
+              "negative-time-to-live",
+              CacheSettings::getNegativeTimeToLive,
+              (b, value) -> b.negativeTimeToLive(value),
+              c -> c.negativeTimeToLive()),
+          new Option<>(
+              "max-wait",
+              CacheSettings::getMaxWait,
+              (b, value) -> b.maxWait(value),
+              c -> c.maxWait()),
+          new Option<>(
+              "otherwise",
+              CacheSettings::getOtherwise,
+              (b, choice) ->
+                  b.otherwise(
+                      choice == PaddockProperties.Otherwise.FAIL
+                          ? Otherwise.fail()
+                          : Otherwise.loadDegraded()),
+              CacheOptions::otherwise),
+          new Option<>(
+              "lease-time",
+              CacheSettings::getLeaseTime,
+              (b, value) -> b.leaseTime(value),
+              c -> c.leaseMeasured() ? "measured" : c.leaseTime()),
+          new Option<>(
+              "lease-floor",
+              CacheSettings::getLeaseFloor,
+              (b, value) -> b.leaseFloor(value),
+              c -> c.leaseFloor()),
+          new Option<>(
+              "lease-cap",
+              CacheSettings::getLeaseCap,
+              (b, value) -> b.leaseCap(value),
+              c -> c.leaseCap()),
+          new Option<>(
+              "renewal",
+              CacheSettings::getRenewal,
+              (b, value) -> b.renewal(value),
+              c -> c.renewal()),
+          new Option<>(
+              "max-load-time",
+              CacheSettings::getMaxLoadTime,
+              (b, value) -> b.maxLoadTime(value),
+              c -> c.maxLoadTime()),
+          new Option<>(
+              "soft-load-timeout",
+              CacheSettings::getSoftLoadTimeout,
+              (b, value) -> b.softLoadTimeout(value),
+              c -> c.softLoadTimeout()),
+          new Option<>(
+              "hard-load-timeout",
+              CacheSettings::getHardLoadTimeout,
+              (b, value) -> b.hardLoadTimeout(value),
+              c -> c.hardLoadTimeout()),
+          new Option<>(
+              "cool-down",
+              CacheSettings::getCoolDown,
+              (b, value) -> b.coolDown(value),
+              c -> c.coolDown()),
+          new Option<>(
+              "hold-off",
+              CacheSettings::getHoldOff,
+              (b, value) -> b.holdOff(value),
+              c -> c.holdOff()),
+          new Option<>(
+              "outage-time-to-live",
+              CacheSettings::getOutageTimeToLive,
+              (b, value) -> b.outageTimeToLive(value),
+              c -> c.outageTimeToLive()),
+          new Option<>(
+              "max-concurrent-loads",
+              CacheSettings::getMaxConcurrentLoads,
+              (b, value) -> b.maxConcurrentLoads(value),
+              c -> c.maxConcurrentLoads()),
+          new Option<>(
+              "max-queued-loads",
+              CacheSettings::getMaxQueuedLoads,
+              (b, value) -> b.maxQueuedLoads(value),
+              c -> c.maxQueuedLoads()),
+          new Option<>(
+              "max-queued-invalidations",
+              CacheSettings::getMaxQueuedInvalidations,
+              (b, value) -> b.maxQueuedInvalidations(value),
+              c -> c.maxQueuedInvalidations()),
+          new Option<>(
+              "return-when-queued",
+              CacheSettings::getReturnWhenQueued,
+              (b, value) -> b.returnWhenQueued(value),
+              c -> c.returnWhenQueued()),
+          new Option<>(
+              "key-prefix",
+              CacheSettings::getKeyPrefix,
+              (b, value) -> b.keyPrefix(value),
+              c -> c.keyPrefix()),
+          new Option<>(
+              "compress-above",
+              CacheSettings::getCompressAbove,
+              (b, size) -> b.compressAbove(bytes(size)),
+              c -> c.compressAbove()),
+          new Option<>(
+              "max-value-size",
+              CacheSettings::getMaxValueSize,
+              (b, size) -> b.maxValueBytes(bytes(size)),
+              c -> c.maxValueBytes()));
+
+  private static final int NAME_MAX = 100;
+
+  private CacheOptions() {}
+
+  /** Escapes colons, so that cache "a:b" can't collide with key "b:1" of cache "a". */
+  public static String engineName(String name) {
+    String escaped = name.contains(":") ? name.replace("%", "%25").replace(":", "%3A") : name;
+    if (escaped.length() <= NAME_MAX) {
+      return escaped;
+    }
+    return escaped.substring(0, escaped.offsetByCodePoints(0, 30))
+        + "~"
+        + DigestUtils.md5DigestAsHex(name.getBytes(UTF_8));
+  }
+
+  /**
+   * Sets options by the cache's own properties, else by those for all caches.
+   *
+   * @throws InvalidPropertyException if a value is out of range
+   */
+  public static void apply(
+      String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
+    applyLoadLimit(cache, properties, builder);
+    CacheSettings own = properties.getCaches().get(cache);
+    for (Option<?> option : ALL) {
+      option.apply(cache, own, properties.getDefaults(), builder);
+    }
+  }
+
+  /** Sets only the options with the given property names. */
+  public static void apply(
+      String cache,
+      PaddockProperties properties,
+      CacheBuilder<Object, Object> builder,
+      Set<String> names) {
+    if (names.contains("load-limit")) {
+      applyLoadLimit(cache, properties, builder);
+    }
+    for (Option<?> option : ALL) {
+      if (names.contains(option.name)) {
+        option.apply(cache, properties.getCaches().get(cache), properties.getDefaults(), builder);
+      }
+    }
+  }
+
+  /**
+   * Returns the settings in force, whatever set them, under the names of their properties: text for
+   * durations, numbers, and booleans. A setting that is off and has no value for that is left out.
+   */
+  public static Map<String, Object> inForce(CacheConfiguration<?, ?> configuration) {
+    Map<String, Object> settings = new TreeMap<>();
+    for (Option<?> option : ALL) {
+      Object value = option.inForce.apply(configuration);
+      if (value instanceof Duration duration) {
+        settings.put(option.name, duration.toString());
+      } else if (value != null && !value.equals(Integer.MAX_VALUE)) {
+        settings.put(option.name, value);
+      }
+    }
+    LoadLimit limit = configuration.loadLimit();
+    if (limit != null) {
+      settings.put("load-limit", limit.name());
+    }
+    return settings;
+  }
+
+  private static void applyLoadLimit(
+      String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
+    LoadLimit limit = LoadLimits.forCache(cache, properties);
+    if (limit != null) {
+      builder.loadLimit(limit);
+    }
+  }
+
+  private static String otherwise(CacheConfiguration<?, ?> configuration) {
+    if (configuration.otherwise() instanceof Otherwise.UseFallback) {
+      return "fallback";
+    }
+    return configuration.otherwise() instanceof Otherwise.Fail ? "fail" : "load-degraded";
+  }
+
+  /** Passes the value of {@code paddock.<name>} to a builder, if it is set. */
+  public static <T> void set(String name, @Nullable T value, Consumer<T> setter) {
+    if (value == null) {
+      return;
+    }
+    try {
+      setter.accept(value);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidPropertyException("paddock." + name, value, e);
+    }
+  }
+
+  /** Returns a cache's own value of a property, else the one for all caches. */
+  public static <T> Optional<T> get(
+      String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
+    CacheSettings own = properties.getCaches().get(cache);
+    T value = own == null ? null : setting.apply(own);
+    return Optional.ofNullable(value != null ? value : setting.apply(properties.getDefaults()));
+  }
+
+  private static int bytes(DataSize size) {
+    long bytes = size.toBytes();
+    if (bytes < 0 || bytes > Integer.MAX_VALUE) {
+      throw new IllegalArgumentException("it must be between 0 and 2147483647 bytes, is " + bytes);
+    }
+    return (int) bytes;
+  }
+
+  private record Option<T>(
+      String name,
+      Function<CacheSettings, @Nullable T> value,
+      BiConsumer<CacheBuilder<Object, Object>, T> setter,
+      Function<CacheConfiguration<?, ?>, @Nullable Object> inForce) {
+
+    void apply(
+        String cache,
+        @Nullable CacheSettings own,
+        CacheSettings defaults,
+        CacheBuilder<Object, Object> builder) {
+      String property = "paddock.caches." + cache + "." + name;
+      T chosen = own == null ? null : value.apply(own);
+      if (chosen == null) {
+        property = "paddock.defaults." + name;
+        chosen = value.apply(defaults);
+      }
+      if (chosen == null) {
+        return;
+      }
+      try {
+        setter.accept(builder, chosen);
+      } catch (IllegalArgumentException e) {
+        throw new InvalidPropertyException(property, chosen, e);
+      }
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.SpringProperties;
+import org.springframework.util.ConcurrentReferenceHashMap;
+
+/** How a cacheable method delivers its result. */
+public enum ResultKind {
+  BLOCKING,
+  FUTURE,
+  PUBLISHER,
+  SUSPENDING,
+
+  /** Spring's own lookups and puts disagree about such a result, so it is left to Spring. */
+  UNSUPPORTED;
+
+  private static final Map<Method, ResultKind> KNOWN = new ConcurrentReferenceHashMap<>();
+
+  public static ResultKind of(Method method) {
+    return requireNonNull(KNOWN.computeIfAbsent(method, ResultKind::classify));
+  }
+
+  private static ResultKind classify(Method method) {
+    Class<?> type = method.getReturnType();
+    if (KotlinDetector.isSuspendingFunction(method)) {
+      Type continuation = method.getGenericParameterTypes()[method.getParameterCount() - 1];
+      return continuation.getTypeName().contains("kotlinx.coroutines.flow.Flow<")
+          ? UNSUPPORTED
+          : SUSPENDING;
+    }
+    if (type == CompletableFuture.class) {
+      return FUTURE;
+    }
+    if (Future.class.isAssignableFrom(type)) {
+      return UNSUPPORTED;
+    }
+    if (ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) == null) {
+      return BLOCKING;
+    }
+    if (SpringProperties.getFlag(CacheAspectSupport.IGNORE_REACTIVESTREAMS_PROPERTY_NAME)) {
+      return UNSUPPORTED;
+    }
+    return PUBLISHER;
+  }
+}

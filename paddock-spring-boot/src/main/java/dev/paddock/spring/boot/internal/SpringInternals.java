@@ -1,0 +1,195 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.data.redis.cache.BatchStrategies;
+import org.springframework.data.redis.cache.BatchStrategy;
+import org.springframework.data.redis.cache.CacheStatisticsCollector;
+import org.springframework.data.redis.cache.RedisCacheManager.RedisCacheManagerBuilder;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * All access to the private members of Spring and of the application's cache classes. A member that
+ * is missing gets one warning, which says what is lost.
+ */
+public final class SpringInternals {
+  public static final String DEFAULT_WRITER =
+      "org.springframework.data.redis.cache.DefaultRedisCacheWriter";
+
+  private static final Log log = Logs.of(SpringInternals.class);
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+  private static final int SCAN_BATCH = 1_000;
+
+  /** Spring Data Redis 4 added both this method and background writes. */
+  private static final boolean HAS_BACKGROUND_WRITES =
+      ClassUtils.hasMethod(RedisCacheWriter.class, "evict", String.class, byte[].class);
+
+  private static final ClassValue<List<Field>> ACCESSIBLE =
+      new ClassValue<>() {
+        @Override
+        protected List<Field> computeValue(Class<?> type) {
+          List<Field> fields = new ArrayList<>();
+          try {
+            ReflectionUtils.doWithFields(
+                type,
+                fields::add,
+                field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible());
+          } catch (IllegalStateException e) {
+            // The type of some field is not on the class path.
+            return List.of();
+          }
+          return List.copyOf(fields);
+        }
+      };
+
+  /** One field of one object. */
+  public static final class Reference {
+    private final Object owner;
+    private final Field field;
+
+    private Reference(Object owner, Field field) {
+      this.owner = owner;
+      this.field = field;
+    }
+
+    public Object owner() {
+      return owner;
+    }
+
+    public Class<?> type() {
+      return field.getType();
+    }
+
+    public @Nullable Object get() {
+      return ReflectionUtils.getField(field, owner);
+    }
+
+    /** Replaces the value, even of a final field, if the field's type allows. */
+    public void set(Object value) throws IllegalAccessException {
+      if (field.getType().isInstance(value)) {
+        field.set(owner, value);
+      }
+    }
+  }
+
+  private SpringInternals() {}
+
+  public static List<Reference> references(Object owner) {
+    return ACCESSIBLE.get(owner.getClass()).stream()
+        .map(field -> new Reference(owner, field))
+        .toList();
+  }
+
+  /** Returns the object behind any AOP proxies that have a fixed target. */
+  public static Object unproxied(Object object) {
+    Object target = AopProxyUtils.getSingletonTarget(object);
+    return target == null ? object : unproxied(target);
+  }
+
+  public static boolean isDefault(RedisCacheWriter writer) {
+    return writer.getClass().getName().equals(DEFAULT_WRITER);
+  }
+
+  public static boolean writesInBackground(RedisCacheWriter writer) {
+    return HAS_BACKGROUND_WRITES
+        && isDefault(writer)
+        && Boolean.TRUE.equals(
+            read(
+                writer,
+                "asynchronousWrites",
+                Boolean.class,
+                "background writes are neither ordered nor replayed"));
+  }
+
+  public static CacheStatisticsCollector statistics(RedisCacheWriter writer) {
+    CacheStatisticsCollector own =
+        isDefault(writer)
+            ? read(
+                writer,
+                "statistics",
+                CacheStatisticsCollector.class,
+                "cache statistics miss the writes that Paddock sends")
+            : null;
+    return own == null ? CacheStatisticsCollector.none() : own;
+  }
+
+  /** Returns the batch size with which a writer's clear scans, or 0 if it uses KEYS. */
+  public static int scanBatchSize(RedisCacheWriter writer) {
+    BatchStrategy strategy =
+        isDefault(writer)
+            ? read(
+                writer,
+                "batchStrategy",
+                BatchStrategy.class,
+                "a clear uses SCAN, whatever its BatchStrategy")
+            : null;
+    if (BatchStrategies.keys().equals(strategy)) {
+      return 0;
+    }
+    Integer size =
+        BatchStrategies.scan(1).getClass().isInstance(strategy)
+            ? read(
+                requireNonNull(strategy),
+                "batchSize",
+                Integer.class,
+                "a clear scans with Paddock's batch size")
+            : null;
+    return size == null ? SCAN_BATCH : size;
+  }
+
+  public static @Nullable RedisCacheWriter writerOf(RedisCacheManagerBuilder builder) {
+    return read(
+        builder,
+        "cacheWriter",
+        RedisCacheWriter.class,
+        "Spring Boot's cache manager is adopted by setting a final field");
+  }
+
+  /** Returns the settings that a Lettuce factory was created with, or null if it has none. */
+  public static @Nullable RedisConfiguration configuration(RedisConnectionFactory lettuce) {
+    return read(
+        lettuce,
+        "configuration",
+        RedisConfiguration.class,
+        "a static list of replicas is mistaken for localhost");
+  }
+
+  public static @Nullable Object @Nullable [] parameters(SimpleKey key) {
+    return read(
+        key,
+        "params",
+        Object[].class,
+        "methods with several parameters need an explicit cache key");
+  }
+
+  private static <T> @Nullable T read(Object owner, String name, Class<T> type, String loss) {
+    for (Field field : ACCESSIBLE.get(owner.getClass())) {
+      if (field.getName().equals(name) && ClassUtils.isAssignable(type, field.getType())) {
+        return type.cast(ReflectionUtils.getField(field, owner));
+      }
+    }
+    String member = owner.getClass().getName() + "." + name;
+    if (WARNED.add(member)) {
+      log.warn("Paddock cannot read " + member + " in this version of Spring, so " + loss + ".");
+    }
+    return null;
+  }
+}

@@ -1,0 +1,36 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import dev.paddock.Paddock;
+import dev.paddock.PaddockListener;
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.micrometer.OutboxMetrics;
+import dev.paddock.micrometer.PaddockMetrics;
+import java.util.List;
+
+/** Registers the gauges that events cannot feed, if {@code paddock-micrometer} is in use. */
+public final class SpringMeters {
+  private static final String METRICS = "dev.paddock.micrometer.PaddockMetrics";
+
+  private SpringMeters() {}
+
+  public static void monitor(List<PaddockListener> listeners, Paddock paddock) {
+    for (PaddockListener listener : metrics(listeners)) {
+      ((PaddockMetrics) listener).monitor(paddock);
+    }
+  }
+
+  public static void monitor(List<PaddockListener> listeners, String name, Outbox outbox) {
+    for (PaddockListener listener : metrics(listeners)) {
+      OutboxMetrics.monitor((PaddockMetrics) listener, name, outbox::state);
+    }
+  }
+
+  /** Compares names, because the class may be missing. */
+  private static List<PaddockListener> metrics(List<PaddockListener> listeners) {
+    return listeners.stream().filter(each -> each.getClass().getName().equals(METRICS)).toList();
+  }
+}

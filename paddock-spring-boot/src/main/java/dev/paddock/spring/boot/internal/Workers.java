@@ -1,0 +1,71 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.scheduler.Schedulers;
+
+/** Thread pools, and waiting for their results. */
+public final class Workers {
+  private Workers() {}
+
+  /** Returns a bounded pool of daemon threads that end when idle and inherit no thread-locals. */
+  public static ThreadPoolExecutor pool(String prefix, int threads, int queued) {
+    AtomicLong count = new AtomicLong();
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            30,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(queued),
+            task -> {
+              Thread thread = new Thread(null, task, prefix + count.incrementAndGet(), 0, false);
+              thread.setDaemon(true);
+              return thread;
+            });
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  /** Whether this thread is an event loop of Reactor or Netty. */
+  static boolean onEventLoop() {
+    return Schedulers.isInNonBlockingThread()
+        || Thread.currentThread().getClass().getName().startsWith("io.netty.");
+  }
+
+  /** Waits for a task to end, however it ends. An event loop does not wait. */
+  public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
+    if (!task.isDone() && !onEventLoop()) {
+      task.handle((value, failure) -> true)
+          .completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
+          .join();
+    }
+  }
+
+  /** Strips the wrappers that dependent stages put around a failure. */
+  public static Throwable unwrap(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof CompletionException && cause != null ? unwrap(cause) : failure;
+  }
+
+  /** Starts a task, turning what it throws into a failed future. */
+  public static CompletableFuture<@Nullable Object> start(
+      Supplier<CompletableFuture<@Nullable Object>> task) {
+    try {
+      return task.get();
+    } catch (RuntimeException | Error e) {
+      return CompletableFuture.<@Nullable Object>failedFuture(e);
+    }
+  }
+}

@@ -1,0 +1,250 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheConfiguration;
+import dev.paddock.CacheProblem;
+import dev.paddock.HotKeys;
+import dev.paddock.Lease;
+import dev.paddock.LoadLimitState;
+import dev.paddock.Paddock;
+import dev.paddock.PaddockState;
+import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
+import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
+import org.springframework.lang.Nullable;
+
+/**
+ * The actuator endpoint {@code paddock}: what the caches of this process are set to and are doing,
+ * and invalidation by hand.
+ *
+ * <pre>
+ * GET    /actuator/paddock                  all caches
+ * GET    /actuator/paddock/{cache}          one of them
+ * DELETE /actuator/paddock/{cache}?key=42   one key, as the endpoint and Redis show it
+ * DELETE /actuator/paddock/{cache}?tag=eu   all values with a tag
+ * DELETE /actuator/paddock/{cache}?all=true the whole cache
+ * </pre>
+ *
+ * <p>A cache that does not exist is answered with 404, a request that names none or several of
+ * {@code key}, {@code tag} and {@code all} with 400, and 503 means that the store does not answer:
+ * the invalidation may or may not have happened, and is to be repeated. Hot keys are data of users.
+ */
+@WebEndpoint(id = "paddock")
+@SuppressWarnings(
+    "deprecation") // Spring Boot 3.5 knows no other annotation of optional parameters.
+public final class PaddockEndpoint {
+  private static final int HOT_KEYS = 10;
+
+  private record Known(Paddock paddock, Cache<?, ?> cache, boolean adopted) {}
+
+  private final ConfigurableListableBeanFactory beans;
+  private final HotKeys hotKeys;
+  private final Supplier<List<Lease>> leases;
+
+  public PaddockEndpoint(
+      ConfigurableListableBeanFactory beans, HotKeys hotKeys, Supplier<List<Lease>> leases) {
+    this.beans = beans;
+    this.hotKeys = hotKeys;
+    this.leases = leases;
+  }
+
+  /** Describes the store, the leases of the process, and all caches. */
+  @ReadOperation
+  public Map<String, Object> all() {
+    PaddockState state = PaddockHealth.combinedState(Protection.engines(beans));
+    Map<String, Object> store = new LinkedHashMap<>();
+    store.put("connected", state.connected());
+    store.put("silentShards", state.silentShards());
+    if (state.clockOffset() != null) {
+      store.put("clockOffset", state.clockOffset().toString());
+    }
+    List<Map<String, Object>> held = new ArrayList<>();
+    for (Lease lease : leases.get()) {
+      Map<String, Object> one = new LinkedHashMap<>();
+      one.put("name", lease.name());
+      one.put("holder", lease.holder());
+      one.put("fencingToken", lease.fencingToken());
+      one.put("remaining", lease.remaining().toString());
+      held.add(one);
+    }
+    Map<String, Object> caches = new LinkedHashMap<>();
+    caches().forEach((name, cache) -> caches.put(name, describe(cache)));
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("store", store);
+    all.put("leases", held);
+    all.put("caches", caches);
+    all.put("outbox", PaddockHealth.describe(Outboxes.states(beans)));
+    all.put(
+        "loadLimits",
+        Protection.engines(beans).stream()
+            .flatMap(engine -> engine.loadLimits().stream())
+            .map(PaddockEndpoint::describe)
+            .toList());
+    Beans.existing(beans, Protection.class)
+        .forEach(protection -> all.put("protection", protection.summary().describe()));
+    return all;
+  }
+
+  /** Describes one cache; null, which is answered with 404, if there is none of that name. */
+  @ReadOperation
+  public @Nullable Map<String, Object> one(@Selector String cache) {
+    Known found = caches().get(cache);
+    return found == null ? null : describe(found);
+  }
+
+  /** Invalidates one key, the values with one tag, or all. */
+  @DeleteOperation
+  public WebEndpointResponse<Map<String, Object>> invalidate(
+      @Selector String cache, @Nullable String key, @Nullable String tag, @Nullable Boolean all) {
+    boolean everything = all != null && all;
+    if ((key == null ? 0 : 1) + (tag == null ? 0 : 1) + (everything ? 1 : 0) != 1) {
+      throw new InvalidEndpointRequestException(
+          "say what to invalidate", "give one of key=..., tag=... and all=true");
+    }
+    Known known = caches().get(cache);
+    if (known == null) {
+      return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
+    }
+    if (known.adopted) {
+      throw new InvalidEndpointRequestException(
+          "the cache is adopted",
+          "evict through its cache manager, or DELETE /actuator/caches/{cache}");
+    }
+    Cache<?, ?> found = known.cache;
+    try {
+      if (key != null) {
+        invalidate(found, key);
+      } else if (tag != null) {
+        found.invalidateTag(tag);
+      } else {
+        found.clear();
+      }
+    } catch (StoreException e) {
+      return new WebEndpointResponse<>(
+          Map.of("error", "the store does not answer: repeat the request"),
+          WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE);
+    } catch (IllegalArgumentException | IllegalStateException | ClassCastException e) {
+      // A tag or key that is too long, a cache without tags, or with a key format of its own.
+      throw new InvalidEndpointRequestException(
+          "it can't be invalidated", String.valueOf(e.getMessage()));
+    }
+    return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
+  }
+
+  /** Key formats leave bytes as they are, so any key can be named by its text in the store. */
+  @SuppressWarnings("unchecked")
+  private static void invalidate(Cache<?, ?> cache, String key) {
+    ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));
+  }
+
+  private Map<String, Known> caches() {
+    Map<String, Known> all = new LinkedHashMap<>();
+    for (Paddock paddock : Beans.existing(beans, Paddock.class)) {
+      paddock
+          .caches()
+          .forEach(cache -> all.putIfAbsent(cache.name(), new Known(paddock, cache, false)));
+    }
+    Protection.adoptedStores(beans)
+        .forEach(
+            store ->
+                store
+                    .caches()
+                    .forEach(
+                        cache ->
+                            all.putIfAbsent(
+                                cache.name(), new Known(store.paddock(), cache.engine(), true))));
+    return all;
+  }
+
+  private static Map<String, Object> describe(LoadLimitState limit) {
+    return Map.of(
+        "name",
+        limit.name(),
+        "permits",
+        limit.permits(),
+        "running",
+        limit.running(),
+        "queued",
+        limit.queued(),
+        "share",
+        limit.share(),
+        "coordinated",
+        limit.coordinated());
+  }
+
+  private Map<String, Object> describe(Known known) {
+    Cache<?, ?> cache = known.cache;
+    PaddockState state = known.paddock.state(cache.name());
+    Map<String, Object> now = new LinkedHashMap<>();
+    now.put("flights", state.flights());
+    now.put("queuedInvalidations", cache.queuedInvalidations());
+    now.put("leasesHeld", state.leasesHeld());
+    now.put("overdueLoads", state.overdueLoads());
+    now.put("longestLoad", state.longestLoad().toString());
+    Map<String, Object> hot = new LinkedHashMap<>();
+    hot.put("mostLoaded", top(cache, hotKeys::mostLoaded));
+    hot.put("mostWaitedFor", top(cache, hotKeys::mostWaitedFor));
+    hot.put("mostContended", top(cache, hotKeys::mostContended));
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("enabled", cache.isEnabled());
+    all.put("mode", known.adopted ? "adopted" : "native");
+    Map<String, Object> settings = CacheOptions.inForce(cache.configuration());
+    if (known.adopted) {
+      settings.keySet().retainAll(AdoptedOptions.NAMES);
+    }
+    all.put("settings", settings);
+    all.put("now", now);
+    all.put(
+        "problems",
+        Protection.problems(beans).stream()
+            .filter(problem -> problem.cache().equals(cache.name()))
+            .map(CacheProblem::message)
+            .toList());
+    all.put("hotKeys", hot);
+    return all;
+  }
+
+  private static List<Map<String, Object>> top(
+      Cache<?, ?> cache, IntFunction<List<HotKeys.HotKey>> most) {
+    CacheConfiguration<?, ?> configuration = cache.configuration();
+    String prefix = configuration.keyPrefix() + cache.name() + ":";
+    return most.apply(Integer.MAX_VALUE).stream()
+        .filter(hot -> hot.cache().equals(cache.name()))
+        .limit(HOT_KEYS)
+        .map(hot -> describe(hot, prefix))
+        .toList();
+  }
+
+  private static Map<String, Object> describe(HotKeys.HotKey hot, String prefix) {
+    Map<String, Object> one = new LinkedHashMap<>();
+    one.put("key", hot.key().startsWith(prefix) ? hot.key().substring(prefix.length()) : hot.key());
+    one.put("loads", hot.loads());
+    one.put("loadTime", hot.loadTime().toString());
+    one.put("waits", hot.waits());
+    one.put("waitTime", hot.waitTime().toString());
+    one.put("contentions", hot.contentions());
+    return one;
+  }
+}

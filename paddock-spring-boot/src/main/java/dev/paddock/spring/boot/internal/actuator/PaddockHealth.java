@@ -1,0 +1,159 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.CacheProblem;
+import dev.paddock.Paddock;
+import dev.paddock.PaddockState;
+import dev.paddock.jdbc.OutboxState;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * What the health endpoint says of a {@link dev.paddock.Paddock}, in words that both lines of
+ * Spring Boot know.
+ *
+ * <p>Without its store an application still answers, and so do all others of the fleet, or none: a
+ * status that takes them out of service would turn a slow answer into none. So trouble is {@link
+ * #DEGRADED}, a status that Spring Boot reports with HTTP 200 and leaves out of the aggregate. Only
+ * a Paddock that is closed, whose caches throw, is out of service.
+ *
+ * @param status {@code UP}, {@code DEGRADED} or {@code OUT_OF_SERVICE}
+ * @param details numbers, and reasons from a closed set: no address, no key, no message of an error
+ */
+public record PaddockHealth(String status, Map<String, Object> details) {
+  public static final String UP = "UP";
+  public static final String DEGRADED = "DEGRADED";
+  static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
+
+  /** Not just the last command: of a cluster that has lost one master most of them succeed. */
+  private static final Duration RECENT = Duration.ofSeconds(10);
+
+  private static final Duration OUTBOX_LAG = Duration.ofSeconds(30);
+
+  public static PaddockHealth of(ConfigurableListableBeanFactory beans) {
+    return of(Protection.engines(beans), Protection.problems(beans)).with(Outboxes.states(beans));
+  }
+
+  PaddockHealth with(Map<String, OutboxState> outboxes) {
+    if (outboxes.isEmpty()) {
+      return this;
+    }
+    boolean lagging =
+        outboxes.values().stream()
+            .anyMatch(
+                state -> !state.databaseAvailable() || state.oldestAge().compareTo(OUTBOX_LAG) > 0);
+    Map<String, Object> all = new LinkedHashMap<>(details);
+    all.put("outbox", describe(outboxes));
+    return new PaddockHealth(lagging && status.equals(UP) ? DEGRADED : status, all);
+  }
+
+  static Map<String, Object> describe(Map<String, OutboxState> outboxes) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    outboxes.forEach(
+        (name, state) ->
+            all.put(
+                name,
+                Map.of(
+                    "backlog",
+                    state.backlog(),
+                    "oldestAge",
+                    state.oldestAge().toString(),
+                    "databaseAvailable",
+                    state.databaseAvailable())));
+    return all;
+  }
+
+  public static PaddockHealth of(List<Paddock> engines, List<CacheProblem> known) {
+    if (engines.isEmpty()) {
+      return new PaddockHealth(UP, Map.of());
+    }
+    PaddockHealth health = of(combinedState(engines));
+    // A problem's message may name a server, so it is left to the log and the endpoint.
+    List<Map<String, String>> problems =
+        known.stream()
+            // An idle cache never learns that Redis is back, but the engine's state shows it.
+            .filter(
+                problem ->
+                    problem.kind() != CacheProblem.Kind.STORE_UNAVAILABLE
+                        || !health.status.equals(UP))
+            .map(problem -> Map.of("cache", problem.cache(), "kind", problem.kind().name()))
+            .distinct()
+            .toList();
+    if (problems.isEmpty()) {
+      return health;
+    }
+    Map<String, Object> details = new LinkedHashMap<>(health.details);
+    details.put("problems", problems);
+    return new PaddockHealth(health.status.equals(UP) ? DEGRADED : health.status, details);
+  }
+
+  /** Adds up the counts of several engines, and takes the worst of everything else. */
+  static PaddockState combinedState(List<Paddock> engines) {
+    List<PaddockState> states = engines.stream().map(Paddock::state).toList();
+    return new PaddockState(
+        states.stream().allMatch(PaddockState::open),
+        !states.isEmpty() && states.stream().allMatch(PaddockState::connected),
+        states.stream().mapToInt(PaddockState::silentShards).sum(),
+        states.stream()
+            .flatMap(state -> Stream.ofNullable(state.sinceStoreFailure()))
+            .min(Duration::compareTo)
+            .orElse(null),
+        states.stream().mapToInt(PaddockState::flights).sum(),
+        states.stream().mapToInt(PaddockState::leasesHeld).sum(),
+        states.stream().mapToInt(PaddockState::overdueLoads).sum(),
+        states.stream()
+            .map(PaddockState::longestLoad)
+            .max(Duration::compareTo)
+            .orElse(Duration.ZERO),
+        states.stream()
+            .flatMap(state -> Stream.ofNullable(state.clockOffset()))
+            .max(Comparator.comparing(Duration::abs))
+            .orElse(null));
+  }
+
+  public static PaddockHealth of(PaddockState state) {
+    List<String> reasons = new ArrayList<>();
+    if (!state.open()) {
+      reasons.add("closed: caches throw");
+    } else if (!state.connected()) {
+      reasons.add("store not reached since the start: loads are not shared in the fleet");
+    }
+    Duration sinceFailure = state.sinceStoreFailure();
+    if (state.silentShards() > 0) {
+      reasons.add("store does not answer: loads are not shared in the fleet");
+    } else if (state.connected() && sinceFailure != null && sinceFailure.compareTo(RECENT) < 0) {
+      reasons.add("store fails commands: loads may not be shared in the fleet");
+    }
+    if (state.overdueLoads() > 0) {
+      reasons.add("loads hang: they run past max-load-time");
+    }
+    Map<String, Object> details = new LinkedHashMap<>();
+    if (!reasons.isEmpty()) {
+      details.put("reasons", reasons);
+    }
+    details.put("connected", state.connected());
+    details.put("silentShards", state.silentShards());
+    if (sinceFailure != null) {
+      details.put("sinceStoreFailure", sinceFailure.toString());
+    }
+    details.put("overdueLoads", state.overdueLoads());
+    details.put("longestLoad", state.longestLoad().toString());
+    details.put("leasesHeld", state.leasesHeld());
+    if (state.clockOffset() != null) {
+      details.put("clockOffset", state.clockOffset().toString());
+    }
+    String trouble = state.open() ? DEGRADED : OUT_OF_SERVICE;
+    return new PaddockHealth(reasons.isEmpty() ? UP : trouble, details);
+  }
+}

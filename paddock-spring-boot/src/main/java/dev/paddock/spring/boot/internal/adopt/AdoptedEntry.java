@@ -1,0 +1,268 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.adopt;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadFailedException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
+import dev.paddock.spring.boot.internal.load.Outcome;
+import dev.paddock.spring.boot.internal.load.Permits;
+import dev.paddock.spring.boot.internal.load.ProtectedEntry;
+import dev.paddock.spring.boot.internal.load.UnstoredResult;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
+import org.springframework.data.redis.util.ByteUtils;
+
+/** A key that a caller did not find in an adopted cache. */
+@SuppressWarnings("FutureReturnValueIgnored")
+public final class AdoptedEntry implements ProtectedEntry {
+  private static final Duration REPLY_WAIT = Duration.ofSeconds(2);
+
+  private final AdoptedRead read;
+  private final byte @Nullable [] unreadable;
+  private final Object id;
+  private final @Nullable Cache springCache;
+  private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
+  private final Consumer<RuntimeException> putErrors;
+
+  private volatile @Nullable AdoptedLoad load;
+  private volatile @Nullable Thread callerThread;
+
+  public AdoptedEntry(
+      WriterRead.Reply miss,
+      @Nullable Cache springCache,
+      Function<byte[], Cache.@Nullable ValueWrapper> decoder,
+      Consumer<RuntimeException> putErrors) {
+    this.read = miss.read();
+    this.unreadable = miss.value();
+    this.id = read.id();
+    this.springCache = springCache;
+    this.decoder = decoder;
+    this.putErrors = putErrors;
+  }
+
+  /** Notes that Spring would run the asynchronous method on this application thread. */
+  public void preferThisThread() {
+    callerThread = Thread.currentThread();
+  }
+
+  @Override
+  public Object id() {
+    return id;
+  }
+
+  @Override
+  public dev.paddock.Cache<?, ?> engine() {
+    return read.cache().engine();
+  }
+
+  @Override
+  public @Nullable Grant grant() {
+    AdoptedLoad granted = load;
+    return granted == null ? null : granted.grant();
+  }
+
+  private Claim claim(boolean blocking, @Nullable Duration patience) {
+    return read.cache()
+        .coordinator()
+        .claim(
+            read.writer().engineKey(read.key()),
+            blocking,
+            isUnambiguous() ? unreadable : null,
+            patience);
+  }
+
+  @Override
+  public @Nullable Object get(Supplier<@Nullable Object> loader, @Nullable Duration patience) {
+    CompletableFuture<Claim.Answer> answer;
+    boolean timedOut;
+    try (CallerThread thread = read.writer().route().onCaller()) {
+      answer = claim(true, patience).answer();
+      thread.sendUntil(() -> read.writer().isBackground() || answer.isDone());
+      timedOut = thread.outage() != null;
+    }
+    Permits.await(answer);
+    if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
+      return answer(answer, patience);
+    }
+    AdoptedLoad mine = new AdoptedLoad(read, grant, true, timedOut);
+    load = mine;
+    Throwable failure = null;
+    try {
+      Cache.ValueWrapper found = isUnambiguous() || timedOut ? null : readAgain();
+      if (found == null) {
+        return loader.get();
+      }
+      // The engine cannot see a custom writer's values, so it grants loads of keys that have one.
+      mine.announce();
+      return found.get();
+    } catch (Throwable e) {
+      failure = e;
+      throw e;
+    } finally {
+      mine.finish(failure).join();
+    }
+  }
+
+  @Override
+  public CompletableFuture<@Nullable Object> retrieve(
+      Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience) {
+    Claim claim;
+    CallerThread thread = read.writer().route().onCaller();
+    try (thread) {
+      claim = claim(false, patience);
+    }
+    CompletableFuture<Claim.Answer> answer = claim.answer();
+    boolean here = Thread.currentThread().equals(callerThread);
+    if (here) {
+      // A load that is granted by now runs on this thread, with its thread-locals.
+      Workers.awaitQuietly(CompletableFuture.anyOf(answer, claim.waiting()), REPLY_WAIT);
+    }
+    CompletableFuture<@Nullable Object> result =
+        answer
+            .handleAsync(
+                (found, failure) ->
+                    found instanceof Grant grant
+                        ? load(grant, loader)
+                        : CompletableFuture.<@Nullable Object>completedFuture(
+                            answer(answer, patience)),
+                here && answer.isDone() ? Runnable::run : read.cache().coordinator().executor())
+            .thenCompose(loaded -> loaded)
+            .copy();
+    // A copy, because cancelling the stage itself would skip a load that has just been granted.
+    result.whenComplete((value, failure) -> answer.cancel(false));
+    return result;
+  }
+
+  private CompletableFuture<@Nullable Object> load(
+      Grant grant, Supplier<CompletableFuture<@Nullable Object>> loader) {
+    AdoptedLoad mine = new AdoptedLoad(read, grant, false, false);
+    load = mine;
+    CompletableFuture<@Nullable Object> loaded = Workers.start(loader);
+    return loaded
+        .handle((value, failure) -> mine.finish(failure == null ? null : Workers.unwrap(failure)))
+        .thenCompose(
+            finished ->
+                finished.handleAsync(
+                    (ignored, failure) -> {
+                      if (failure != null
+                          && Workers.unwrap(failure) instanceof RuntimeException error) {
+                        putErrors.accept(error);
+                      }
+                      return true;
+                    },
+                    finished.isDone() ? Runnable::run : read.cache().coordinator().executor()))
+        .thenCompose(ignored -> loaded);
+  }
+
+  private Cache.@Nullable ValueWrapper readAgain() {
+    byte[] value;
+    try {
+      value = read.readAgain();
+    } catch (RuntimeException e) {
+      // The application's own read was a miss, and that stands.
+      return null;
+    }
+    return value == null || Arrays.equals(value, unreadable) ? null : decoder.apply(value);
+  }
+
+  private @Nullable Object answer(
+      CompletableFuture<Claim.Answer> ended, @Nullable Duration patience) {
+    Claim.Answer answer;
+    try {
+      answer = ended.join();
+    } catch (CompletionException | CancellationException e) {
+      throw translate(Workers.unwrap(e), patience != null);
+    }
+    if (answer instanceof Claim.Value value) {
+      Cache.ValueWrapper found = isUnambiguous() ? decoder.apply(value.bytes()) : readAgain();
+      if (found != null) {
+        return found.get();
+      }
+    }
+    throw answer instanceof Claim.Unstored unstored
+            && unstored.note() instanceof UnstoredResult result
+        ? result
+        : new UnstoredResult(null);
+  }
+
+  /** Paddock's own exceptions reach only applications that have configured what causes them. */
+  private RuntimeException translate(Throwable failure, boolean impatient) {
+    if (failure.getCause() instanceof Outcome.Failure failed) {
+      return failed;
+    }
+    boolean configured =
+        (failure instanceof TooManyLoadsException && configuration().loadLimit() != null)
+            || (failure instanceof FillTimeoutException && (impatient || read.cache().hasMaxWait()))
+            || (failure instanceof LoadFailedException && !configuration().coolDown().isZero());
+    return configured ? (RuntimeException) failure : new UnstoredResult(null);
+  }
+
+  @Override
+  public void store(Runnable put) {
+    requireNonNull(load).capture(put);
+  }
+
+  @Override
+  public boolean isHeldByThisThread() {
+    return AdoptedLoad.isExpected(read);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> wasRefused() {
+    AdoptedLoad last = load;
+    return last == null ? completedFuture(false) : last.wasRefused();
+  }
+
+  @Override
+  public boolean isUnambiguous() {
+    return read.writer().isDirect();
+  }
+
+  @Override
+  public byte @Nullable [] snapshot(Object value) {
+    try {
+      return ByteUtils.getBytes(serializer().write(value));
+    } catch (RuntimeException e) {
+      // Results are often vetoed because they cannot be serialized.
+      return null;
+    }
+  }
+
+  @Override
+  public @Nullable Object restore(byte[] snapshot) {
+    return serializer().read(ByteBuffer.wrap(snapshot.clone()));
+  }
+
+  private SerializationPair<Object> serializer() {
+    RedisCache cache =
+        springCache instanceof RedisCache plain
+            ? plain
+            : new CacheGraph(springCache)
+                .all(RedisCache.class)
+                .filter(each -> each.getName().equals(read.cache().name()))
+                .findAny()
+                .orElseThrow();
+    return cache.getCacheConfiguration().getValueSerializationPair();
+  }
+}

@@ -1,0 +1,131 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.adopt;
+
+import dev.paddock.Paddock;
+import dev.paddock.PaddockListener;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.redis.AdoptedForm;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringMeters;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/** The engine that coordinates the loads of all adopted caches on one connection factory. */
+public final class AdoptedStore {
+  private static final Log log = Logs.of(AdoptedStore.class);
+
+  /** Tenants in cache names are common, so further names share one set of state and meters. */
+  private static final int MAX_NAMES = 256;
+
+  private static final String OTHER = "(other)";
+
+  private final FactoryRoute route;
+  private final PaddockProperties properties;
+  private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
+  private final Paddock paddock;
+  private final AdoptedOutbox outbox = new AdoptedOutbox(this);
+  private volatile boolean closed;
+
+  public AdoptedStore(
+      FactoryRoute route,
+      PaddockProperties properties,
+      Paddock.Builder builder,
+      List<PaddockListener> listeners) {
+    this.route = route;
+    this.properties = properties;
+    this.paddock =
+        builder
+            .store(
+                (environment, options) ->
+                    AdoptedForm.open(new FactoryTransport(route, false), environment, options))
+            .build();
+    try {
+      Stream.concat(Stream.of(""), properties.getCaches().keySet().stream())
+          .forEach(
+              name ->
+                  new AdoptedOptions(name, properties)
+                      .apply(paddock.cache("check", RawValues.INSTANCE)));
+    } catch (InvalidPropertyException e) {
+      close();
+      throw e;
+    }
+    SpringMeters.monitor(listeners, paddock);
+  }
+
+  public AdoptedOutbox outbox() {
+    return outbox;
+  }
+
+  public Paddock paddock() {
+    return paddock;
+  }
+
+  public FactoryRoute route() {
+    return route;
+  }
+
+  public RedisConnectionFactory factory() {
+    return route.factory();
+  }
+
+  public Stream<AdoptedCache> caches() {
+    return byName.values().stream().flatMap(Optional::stream);
+  }
+
+  /** Returns a cache, or null if it is to work as it does without Paddock. */
+  @Nullable AdoptedCache cache(String name) {
+    if (closed) {
+      return null;
+    }
+    Optional<AdoptedCache> known = byName.get(name);
+    if (known != null) {
+      return known.orElse(null);
+    }
+    if (byName.size() < MAX_NAMES || properties.getCaches().containsKey(name)) {
+      return byName.computeIfAbsent(name, this::open).orElse(null);
+    }
+    return byName
+        .computeIfAbsent(OTHER, this::open)
+        .map(shared -> new AdoptedCache(name, shared.engine(), shared.hasMaxWait()))
+        .orElse(null);
+  }
+
+  private Optional<AdoptedCache> open(String name) {
+    AdoptedOptions options = new AdoptedOptions(name, properties);
+    if (!options.isAdopted()) {
+      return Optional.empty();
+    }
+    try {
+      var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
+      options.apply(builder);
+      return Optional.of(new AdoptedCache(name, RawValues.build(builder), options.hasMaxWait()));
+    } catch (RuntimeException e) {
+      log.warn("Cache \"" + name + "\" works without stampede protection: " + e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  void close() {
+    closed = true;
+    paddock.close();
+    route.close();
+  }
+}

@@ -1,0 +1,210 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.adopt;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.StoreException;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.context.Lifecycle;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.util.ConcurrentReferenceHashMap;
+
+/**
+ * Adopts the application's Redis caches by putting an {@link AdoptedWriter} in front of their
+ * writers. Managers and caches remain the application's own objects.
+ */
+public final class Adoption implements AutoCloseable {
+  private static final Log log = Logs.of(Adoption.class);
+  private static final int MAX_FACTORIES = 64;
+
+  private final PaddockProperties properties;
+  private final Function<FactoryRoute, AdoptedStore> opener;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Map<RedisConnectionFactory, AdoptedStore> stores = new ConcurrentHashMap<>();
+  private final Map<RedisCacheWriter, RedisCacheWriter> proxies = weakMap();
+  private final Map<Cache, Boolean> inspected = weakMap();
+  private final Map<Class<?>, String> refusals = new ConcurrentHashMap<>();
+  private volatile boolean closed;
+  private Consumer<AdoptedStore> onOpened = store -> {};
+
+  public Adoption(PaddockProperties properties, Function<FactoryRoute, AdoptedStore> opener) {
+    this.properties = properties;
+    this.opener = opener;
+  }
+
+  private static <K, V> Map<K, V> weakMap() {
+    return new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
+  }
+
+  /** Adopts a cache that a method is about to use, in case its manager was not found at startup. */
+  public void inspect(Cache cache) {
+    if (!inspected.containsKey(cache)) {
+      adopt(cache);
+      inspected.put(cache, true);
+    }
+  }
+
+  /** Adopts everything behind a cache manager, resolver or cache. */
+  public void adopt(@Nullable Object root) {
+    if (!AdoptedOptions.adoptsAny(properties)) {
+      return;
+    }
+    for (CacheGraph.WriterField found : new CacheGraph(root).writerFields()) {
+      if (!AdoptedWriter.isAdopted(found.writer()) && refusal(found.writer()) == null) {
+        attach(found);
+      }
+    }
+  }
+
+  private void attach(CacheGraph.WriterField found) {
+    RedisCacheWriter writer = unwrapped(found.writer());
+    Object owner = found.field().owner();
+    lock.lock();
+    try {
+      if (closed) {
+        return;
+      }
+      boolean wrapped = AdoptedWriter.of(found.writer()) != null;
+      RedisCacheWriter proxy =
+          wrapped ? found.writer() : proxies.computeIfAbsent(writer, AdoptedWriter::around);
+      if (!AdoptedWriter.isAdopted(proxy)) {
+        requireNonNull(AdoptedWriter.of(proxy))
+            .attach(bind(writer, owner), () -> bindAgain(writer, owner));
+      }
+      if (!wrapped) {
+        found.field().set(proxy);
+      }
+    } catch (InvalidPropertyException | StoreException e) {
+      // A StoreException gets here only with paddock.require-redis.
+      throw e;
+    } catch (IllegalAccessException | RuntimeException | LinkageError e) {
+      String reason = writer.getClass().getName() + " cannot be adopted: " + e.getMessage();
+      if (refusals.put(writer.getClass(), reason) == null) {
+        log.warn(reason + ". Its caches work as before, without stampede protection.");
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static RedisCacheWriter unwrapped(RedisCacheWriter writer) {
+    AdoptedWriter proxy = AdoptedWriter.of(writer);
+    return proxy == null ? writer : proxy.target();
+  }
+
+  private WriterBinding bind(RedisCacheWriter writer, Object owner) {
+    AdoptedStore store = store(factoryOf(writer), SpringInternals.writesInBackground(writer));
+    WriterBinding binding = new WriterBinding(writer, store, owner);
+    store.outbox().register(binding);
+    return binding;
+  }
+
+  /** Returns null while the writer has to work as it does without Paddock. */
+  private @Nullable WriterBinding bindAgain(RedisCacheWriter writer, Object owner) {
+    if (closed || isStopped(factoryOf(writer)) || !lock.tryLock()) {
+      return null;
+    }
+    try {
+      return closed ? null : bind(writer, owner);
+    } catch (RuntimeException e) {
+      log.debug("Cannot adopt a restarted connection factory", e);
+      return null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static RedisConnectionFactory factoryOf(RedisCacheWriter writer) {
+    return new CacheGraph(writer)
+        .all(RedisConnectionFactory.class)
+        .findAny()
+        .orElseThrow(
+            () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
+  }
+
+  private static boolean isStopped(RedisConnectionFactory factory) {
+    return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
+  }
+
+  /** Applications that rebuild their factory at runtime would otherwise pile up engines. */
+  private void closeStoppedStores() {
+    for (AdoptedStore store : stores()) {
+      if (isStopped(store.factory()) && !store.outbox().isRecording()) {
+        stores.remove(store.factory());
+        store.close();
+      }
+    }
+  }
+
+  private AdoptedStore store(RedisConnectionFactory factory, boolean background) {
+    AdoptedStore store = stores.get(factory);
+    FactoryRoute route = store == null ? new FactoryRoute(factory) : store.route();
+    if (background) {
+      route.followBackgroundWrites();
+    }
+    if (store == null) {
+      closeStoppedStores();
+      if (stores.size() >= MAX_FACTORIES) {
+        throw new IllegalStateException(
+            "more than " + MAX_FACTORIES + " connection factories are in use");
+      }
+      store = opener.apply(route);
+      try {
+        onOpened.accept(store);
+      } catch (RuntimeException e) {
+        store.close();
+        throw e;
+      }
+      stores.put(factory, store);
+    }
+    return store;
+  }
+
+  /** Returns why a writer could not be adopted, or null. */
+  public @Nullable String refusal(RedisCacheWriter writer) {
+    return refusals.get(unwrapped(writer).getClass());
+  }
+
+  /** Runs an action for each store, including those that are opened later. */
+  public void forEveryStore(Consumer<AdoptedStore> action) {
+    lock.lock();
+    try {
+      onOpened = action;
+      stores.values().forEach(action);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  public List<AdoptedStore> stores() {
+    return List.copyOf(stores.values());
+  }
+
+  @Override
+  public void close() {
+    lock.lock();
+    try {
+      closed = true;
+      stores.values().forEach(AdoptedStore::close);
+    } finally {
+      lock.unlock();
+    }
+  }
+}

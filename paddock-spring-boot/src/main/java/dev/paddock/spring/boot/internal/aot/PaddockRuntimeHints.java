@@ -1,0 +1,94 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.aot;
+
+import dev.paddock.spi.LeaseStoreProvider;
+import dev.paddock.spi.StoreProvider;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.manager.JsonCodecs;
+import java.util.List;
+import java.util.ServiceLoader;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeReference;
+import org.springframework.cache.interceptor.AbstractCacheResolver;
+import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.cache.support.CompositeCacheManager;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
+import org.springframework.data.redis.cache.BatchStrategies;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * What a native image can't see by itself: scripts, providers of stores, which JSON there is, and
+ * the fields that are read by reflection. Types of values come from {@code CachedTypesProcessor}.
+ */
+public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
+  PaddockRuntimeHints() {}
+
+  @Override
+  public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+    hints.resources().registerPattern("dev/paddock/redis/*.lua");
+    hints.resources().registerPattern("dev/paddock/jdbc/*.sql");
+    for (Class<?> service : List.of(StoreProvider.class, LeaseStoreProvider.class)) {
+      hints.resources().registerPattern("META-INF/services/" + service.getName());
+      ServiceLoader.load(service, loader).stream()
+          .forEach(
+              provider ->
+                  hints
+                      .reflection()
+                      .registerType(provider.type(), MemberCategory.INVOKE_PUBLIC_CONSTRUCTORS));
+    }
+    for (List<String> names : List.of(JsonCodecs.CLASSES_3, JsonCodecs.CLASSES_2)) {
+      names.forEach(name -> hints.reflection().registerTypeIfPresent(loader, name, type -> {}));
+    }
+    hints.reflection().registerType(SimpleKey.class, type -> type.withField("params"));
+    hints
+        .reflection()
+        .registerTypeIfPresent(
+            loader, FactoryStores.LETTUCE, type -> type.withField("configuration"));
+    registerAdoption(hints, loader);
+  }
+
+  private static void registerAdoption(RuntimeHints hints, @Nullable ClassLoader loader) {
+    for (Class<?> type :
+        List.of(
+            RedisCacheManager.class,
+            RedisCacheManager.RedisCacheManagerBuilder.class,
+            BatchStrategies.scan(1).getClass(),
+            RedisCache.class,
+            TransactionAwareCacheDecorator.class,
+            TransactionAwareCacheManagerProxy.class,
+            CompositeCacheManager.class,
+            AbstractCacheResolver.class,
+            ClassUtils.resolveClassName(SpringInternals.DEFAULT_WRITER, loader))) {
+      ReflectionUtils.doWithFields(type, hints.reflection()::registerField);
+    }
+    for (Class<?> callback : TransactionAwareCacheDecorator.class.getNestMembers()) {
+      hints
+          .reflection()
+          .registerType(
+              TypeReference.of(callback.getName()),
+              type ->
+                  ReflectionUtils.doWithFields(callback, field -> type.withField(field.getName())));
+    }
+    hints.reflection().registerType(RedisCacheWriter.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+    hints
+        .reflection()
+        .registerTypeIfPresent(loader, Caller.HOLDER, MemberCategory.INVOKE_PUBLIC_METHODS);
+    hints
+        .proxies()
+        .registerJdkProxy(AopProxyUtils.completeJdkProxyInterfaces(RedisCacheWriter.class));
+  }
+}

@@ -1,0 +1,279 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.Workers;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.dao.QueryTimeoutException;
+import org.springframework.data.redis.connection.ReactiveRedisConnection;
+import org.springframework.data.redis.connection.ReactiveRedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import reactor.core.publisher.Mono;
+
+/**
+ * Sends commands through the application's connection factory, so that they share its server,
+ * timeout and lifecycle. Each command borrows a connection only for its own round trip.
+ *
+ * <p>A command uses the kind of connection that the application's own cache writes use: Lettuce's
+ * reactive one if they run in the background, else a blocking one. It runs on a small pool, unless
+ * a caller lends its thread.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The replies are returned.
+public final class FactoryRoute {
+  private static final int THREADS = 16;
+  private static final int MAX_QUEUED = 500_000;
+
+  /** Keeping a key's commands in order only saves a wait, so it is not worth a long one. */
+  private static final Duration ORDER_WAIT = Duration.ofMillis(100);
+
+  private static final ThreadLocal<@Nullable CallerThread> CALLER = new ThreadLocal<>();
+
+  private final RedisConnectionFactory factory;
+  private final boolean anyThread;
+  private final ThreadPoolExecutor workers = Workers.pool("paddock-redis-", THREADS, MAX_QUEUED);
+  private final Set<Command<?>> unanswered = ConcurrentHashMap.newKeySet();
+  private final Map<ByteBuffer, CompletableFuture<?>> lastOnPool = new ConcurrentHashMap<>();
+  private final AtomicInteger blockedCallers = new AtomicInteger();
+  private volatile boolean reactive;
+  private volatile long lastReplyNanos = System.nanoTime();
+
+  public FactoryRoute(RedisConnectionFactory factory) {
+    this.factory = factory;
+    this.anyThread = FactoryStores.isStandard(factory);
+  }
+
+  public RedisConnectionFactory factory() {
+    return factory;
+  }
+
+  /** Notes that the application's cache writes in the background. */
+  public void followBackgroundWrites() {
+    reactive = anyThread && FactoryStores.isLettuce(factory);
+  }
+
+  /** Whether a failure means that Redis is unreachable, so that another command would wait too. */
+  public static boolean isOutage(Throwable failure) {
+    Throwable cause = Workers.unwrap(failure);
+    return cause instanceof QueryTimeoutException
+        || cause instanceof DataAccessResourceFailureException;
+  }
+
+  /** A caller that is inside a command is left to its client's timeout. */
+  long silentNanos() {
+    return blockedCallers.get() > 0 ? 0 : System.nanoTime() - lastReplyNanos;
+  }
+
+  /**
+   * Sends a command, which fails with the exception that the application would get.
+   *
+   * @param key if not null, the command follows the key's last one
+   */
+  public <T extends @Nullable Object> CompletableFuture<T> send(
+      byte @Nullable [] key,
+      Function<RedisConnection, T> blocking,
+      Function<ReactiveRedisConnection, Mono<T>> nonBlocking) {
+    Supplier<T> withConnection =
+        () -> {
+          try (RedisConnection connection = factory.getConnection()) {
+            return blocking.apply(connection);
+          }
+        };
+    return submit(new Command<>(key, withConnection, nonBlocking));
+  }
+
+  /** Runs a task that borrows its own connection. */
+  public CompletableFuture<?> run(Runnable task) {
+    Supplier<Boolean> blocking =
+        () -> {
+          task.run();
+          return true;
+        };
+    return submit(new Command<>(null, blocking, null));
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> submit(Command<T> command) {
+    unanswered.add(command);
+    CallerThread caller = CALLER.get();
+    if (caller != null && caller.route() == this) {
+      caller.commands.add(command);
+    } else {
+      command.sendOnPool();
+    }
+    return command.reply;
+  }
+
+  /** Collects the commands that this thread causes, until the result is closed. */
+  public CallerThread onCaller() {
+    return new CallerThread();
+  }
+
+  /** Completes when all commands, and those that follow from them, have ended. */
+  public CompletableFuture<?> idle() {
+    return unanswered.isEmpty()
+        ? completedFuture(true)
+        : CompletableFuture.allOf(
+                unanswered.stream().map(command -> command.ended).toArray(CompletableFuture[]::new))
+            .thenCompose(ended -> idle().thenApply(idle -> true));
+  }
+
+  public void close() {
+    workers.shutdown();
+    workers.getQueue().clear();
+  }
+
+  /**
+   * A caller's offer to send commands. They are sent after the engine has returned, so none blocks
+   * inside it. A custom factory may route by thread, so its commands always use the pool.
+   */
+  public final class CallerThread implements AutoCloseable {
+    private final @Nullable CallerThread outer = CALLER.get();
+    private final ArrayDeque<Command<?>> commands = new ArrayDeque<>(2);
+    private @Nullable RuntimeException outage;
+
+    private CallerThread() {
+      CALLER.set(anyThread ? this : null);
+    }
+
+    private FactoryRoute route() {
+      return FactoryRoute.this;
+    }
+
+    /**
+     * Blocks in the collected commands until the caller has what it needs. After an outage it
+     * stops, so that the caller pays one timeout at most.
+     */
+    public void sendUntil(BooleanSupplier done) {
+      while (!commands.isEmpty() && outage == null && !done.getAsBoolean()) {
+        Command<?> command = commands.remove();
+        blockedCallers.incrementAndGet();
+        try {
+          RuntimeException failure = command.sendBlocking(command.previous());
+          outage = failure != null && isOutage(failure) ? failure : null;
+        } finally {
+          blockedCallers.decrementAndGet();
+        }
+      }
+    }
+
+    /** The failure for which this caller has already waited, if any. */
+    public @Nullable RuntimeException outage() {
+      return outage;
+    }
+
+    /** Sends the rest without waiting for replies. */
+    @Override
+    public void close() {
+      CALLER.set(outer);
+      for (Command<?> command : commands) {
+        if (command.isReactive() && outage == null) {
+          command.subscribe();
+        } else {
+          command.sendOnPool();
+        }
+      }
+    }
+  }
+
+  private final class Command<T extends @Nullable Object> {
+    final CompletableFuture<T> reply = new CompletableFuture<>();
+
+    /** Completes after the reply's dependents, which may send further commands. */
+    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    private final @Nullable ByteBuffer key;
+    private final Supplier<T> blocking;
+    private final @Nullable Function<ReactiveRedisConnection, Mono<T>> nonBlocking;
+
+    Command(
+        byte @Nullable [] key,
+        Supplier<T> blocking,
+        @Nullable Function<ReactiveRedisConnection, Mono<T>> nonBlocking) {
+      this.key = key == null ? null : ByteBuffer.wrap(key);
+      this.blocking = blocking;
+      this.nonBlocking = nonBlocking;
+    }
+
+    boolean isReactive() {
+      return reactive && nonBlocking != null;
+    }
+
+    @Nullable CompletableFuture<?> previous() {
+      return key == null ? null : lastOnPool.get(key);
+    }
+
+    /** Even a reactive command starts there, because the factory may have to connect. */
+    void sendOnPool() {
+      try {
+        if (isReactive()) {
+          workers.execute(this::subscribe);
+        } else {
+          CompletableFuture<?> previous = key == null ? null : lastOnPool.put(key, ended);
+          workers.execute(() -> sendBlocking(previous));
+        }
+      } catch (RejectedExecutionException e) {
+        end(null, new StoreException("the Redis command queue is full or closed", null, false));
+      }
+    }
+
+    @Nullable RuntimeException sendBlocking(@Nullable CompletableFuture<?> previous) {
+      if (previous != null) {
+        Workers.awaitQuietly(previous, ORDER_WAIT);
+      }
+      T value;
+      try {
+        value = blocking.get();
+      } catch (RuntimeException | LinkageError e) {
+        end(null, e);
+        return e instanceof RuntimeException failure ? failure : null;
+      }
+      end(value, null);
+      return null;
+    }
+
+    void subscribe() {
+      ReactiveRedisConnectionFactory connections = (ReactiveRedisConnectionFactory) factory;
+      Mono.usingWhen(
+              Mono.fromSupplier(connections::getReactiveConnection),
+              requireNonNull(nonBlocking),
+              ReactiveRedisConnection::closeLater)
+          .toFuture()
+          .whenComplete(this::end);
+    }
+
+    @SuppressWarnings("NullAway") // A value is null only if T allows it, or after a failure.
+    private void end(@Nullable T value, @Nullable Throwable failure) {
+      if (failure == null) {
+        lastReplyNanos = System.nanoTime();
+        reply.complete(value);
+      } else {
+        reply.completeExceptionally(failure);
+      }
+      if (key != null) {
+        lastOnPool.remove(key, ended);
+      }
+      unanswered.remove(this);
+      ended.complete(true);
+    }
+  }
+}

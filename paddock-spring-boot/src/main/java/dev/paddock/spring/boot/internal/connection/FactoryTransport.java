@@ -1,0 +1,191 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.StoreException;
+import dev.paddock.redis.RedisReplyException;
+import dev.paddock.redis.RedisTransport;
+import dev.paddock.spi.HintSubscription;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.data.redis.connection.ReactiveRedisConnection;
+import org.springframework.data.redis.connection.ReactiveScriptingCommands;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisScriptingCommands;
+import org.springframework.data.redis.connection.ReturnType;
+import org.springframework.data.redis.util.ByteUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** The engine's commands on a {@link FactoryRoute}. */
+public final class FactoryTransport implements RedisTransport {
+  /** A script, because clients disagree on the precision of TIME and on its node in a cluster. */
+  private static final byte[] TIME =
+      "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
+
+  private static final Pattern ERROR_REPLY =
+      Pattern.compile(
+          "^(?:ERR|NO[A-Z]+|WRONG[A-Z]+|OOM|READONLY|BUSY|LOADING|MISCONF|[A-Z]+DOWN|TRYAGAIN|CROSSSLOT) .*");
+
+  private final FactoryRoute route;
+  private final FactorySubscriptions subscriptions;
+  private final boolean ownsRoute;
+
+  public FactoryTransport(RedisConnectionFactory factory) {
+    this(new FactoryRoute(factory), true);
+  }
+
+  public FactoryTransport(FactoryRoute route, boolean ownsRoute) {
+    this.route = route;
+    this.ownsRoute = ownsRoute;
+    this.subscriptions = new FactorySubscriptions(route.factory());
+  }
+
+  @Override
+  public CompletionStage<byte @Nullable []> get(byte[] key) {
+    return this.<byte @Nullable []>send(
+        null,
+        connection -> connection.stringCommands().get(key),
+        connection ->
+            connection.stringCommands().get(ByteBuffer.wrap(key)).map(ByteUtils::getBytes));
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
+    byte[][] all = concat(keys, args);
+    return script(
+        keys,
+        commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, all),
+        commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
+    byte[][] all = concat(keys, args);
+    return script(
+        keys,
+        commands -> commands.eval(script, ReturnType.VALUE, keys.length, all),
+        commands ->
+            commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
+  }
+
+  private CompletionStage<List<byte[]>> script(
+      byte[][] keys,
+      Function<RedisScriptingCommands, @Nullable Object> blocking,
+      Function<ReactiveScriptingCommands, Flux<ByteBuffer>> reactive) {
+    return send(
+        keys.length == 0 ? null : keys[0],
+        connection -> reply(blocking.apply(connection.scriptingCommands())),
+        connection ->
+            reactive.apply(connection.scriptingCommands()).map(ByteUtils::getBytes).collectList());
+  }
+
+  @Override
+  public CompletionStage<Long> timeMicros(byte[] key) {
+    byte[][] keys = key.length == 0 ? new byte[0][] : new byte[][] {key};
+    return eval(TIME, keys, new byte[0][])
+        .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)));
+  }
+
+  @Override
+  public Object nodeOf(byte[] key) {
+    return this;
+  }
+
+  @Override
+  public long silentNanos(byte[] key) {
+    return route.silentNanos();
+  }
+
+  @Override
+  public boolean shardedChannels() {
+    return false;
+  }
+
+  @Override
+  public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
+    return subscriptions.subscribe(channel, onMessage);
+  }
+
+  @Override
+  public void close() {
+    subscriptions.close();
+    if (ownsRoute) {
+      route.close();
+    }
+  }
+
+  private <T extends @Nullable Object> CompletionStage<T> send(
+      byte @Nullable [] key,
+      Function<RedisConnection, T> blocking,
+      Function<ReactiveRedisConnection, Mono<T>> reactive) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    AtomicBoolean connected = new AtomicBoolean();
+    var unused =
+        route
+            .<T>send(
+                key,
+                connection -> {
+                  connected.set(true);
+                  return blocking.apply(connection);
+                },
+                connection -> {
+                  connected.set(true);
+                  return reactive.apply(connection);
+                })
+            .whenComplete(
+                (value, failure) -> {
+                  if (failure == null) {
+                    result.complete(value);
+                  } else {
+                    result.completeExceptionally(translate(failure, connected.get()));
+                  }
+                });
+    return result;
+  }
+
+  /** Drops the client's own text, because Redisson appends the command's arguments to it. */
+  private static RuntimeException translate(Throwable failure, boolean sent) {
+    if (failure instanceof StoreException own) {
+      return own;
+    }
+    Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
+    Matcher error = ERROR_REPLY.matcher(String.valueOf(cause.getMessage()));
+    return error.find()
+        ? new RedisReplyException(error.group().replaceFirst("\\. channel: .*", ""))
+        : new StoreException(
+            "the RedisConnectionFactory failed with " + cause.getClass().getName(), null, sent);
+  }
+
+  private static List<byte[]> reply(@Nullable Object reply) {
+    return reply instanceof List<?> parts
+        ? parts.stream().map(byte[].class::cast).toList()
+        : List.of((byte[]) requireNonNull(reply));
+  }
+
+  public static ByteBuffer[] wrap(byte[][] all) {
+    return Arrays.stream(all).map(ByteBuffer::wrap).toArray(ByteBuffer[]::new);
+  }
+
+  public static byte[][] concat(byte[][] keys, byte[][] args) {
+    byte[][] all = Arrays.copyOf(keys, keys.length + args.length);
+    System.arraycopy(args, 0, all, keys.length, args.length);
+    return all;
+  }
+}

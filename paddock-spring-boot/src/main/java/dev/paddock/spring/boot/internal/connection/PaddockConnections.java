@@ -1,0 +1,189 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import dev.paddock.redis.lettuce.LettuceClients;
+import dev.paddock.spi.LeaseStoreFactory;
+import dev.paddock.spi.StoreFactory;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import io.lettuce.core.ClientOptions;
+import io.lettuce.core.ReadFrom;
+import io.lettuce.core.RedisURI;
+import io.lettuce.core.StaticCredentialsProvider;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisClusterConfiguration;
+import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisNode;
+import org.springframework.data.redis.connection.RedisPassword;
+import org.springframework.data.redis.connection.RedisSentinelConfiguration;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConverters;
+
+/**
+ * Leads to the application's Redis: with the client resources, options (TLS by SSL bundles is among
+ * them), credentials and servers of its connection factory. The factory's client is not used:
+ * Spring stops it while beans still run, and it stays with a server that hangs.
+ */
+final class PaddockConnections {
+  private final Supplier<@Nullable RedisConnectionFactory> factories;
+
+  PaddockConnections(Supplier<@Nullable RedisConnectionFactory> factories) {
+    this.factories = factories;
+  }
+
+  StoreFactory store() {
+    LettuceConnectionFactory factory = factory();
+    LettuceClientConfiguration configuration = factory.getClientConfiguration();
+    return factory.isClusterAware()
+        ? clients(configuration).connect(nodes(factory, configuration))
+        : clients(configuration)
+            .connect(
+                address(factory, configuration),
+                configuration.getReadFrom().orElse(ReadFrom.UPSTREAM));
+  }
+
+  LeaseStoreFactory leases() {
+    LettuceConnectionFactory factory = factory();
+    LettuceClientConfiguration configuration = factory.getClientConfiguration();
+    return factory.isClusterAware()
+        ? clients(configuration).leases(nodes(factory, configuration))
+        : clients(configuration).leases(address(factory, configuration));
+  }
+
+  private LettuceConnectionFactory factory() {
+    RedisConnectionFactory found = factories.get();
+    if (found instanceof LettuceConnectionFactory lettuce) {
+      refuseUnsupported(lettuce);
+      return lettuce;
+    }
+    throw new IllegalStateException(
+        found == null
+            ? "Paddock finds no RedisConnectionFactory, or several: set spring.data.redis.*, mark one"
+                + " as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
+            : "Paddock cannot derive its own connections from a "
+                + found.getClass().getName()
+                + ". For caches, set spring.cache.type=redis or define a bean of type"
+                + " dev.paddock.spi.StoreFactory. For locks, set paddock.leases.uri");
+  }
+
+  private static LettuceClients clients(LettuceClientConfiguration configuration) {
+    return LettuceClients.with(
+        configuration.getClientResources().orElse(null),
+        configuration.getClientOptions().orElseGet(ClientOptions::create));
+  }
+
+  private static List<RedisURI> nodes(
+      LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
+    RedisClusterConfiguration clusterConfiguration =
+        Objects.requireNonNull(factory.getClusterConfiguration());
+    List<RedisURI> nodes = new ArrayList<>();
+    for (RedisNode node : clusterConfiguration.getClusterNodes()) {
+      Integer port = node.getPort();
+      RedisURI each =
+          uri(
+              Objects.requireNonNull(node.getHost(), "host of a cluster's node"),
+              port == null ? RedisURI.DEFAULT_REDIS_PORT : port);
+      settings(each, factory, configuration);
+      credentials(
+          each,
+          configuration,
+          clusterConfiguration,
+          clusterConfiguration.getUsername(),
+          clusterConfiguration.getPassword());
+      nodes.add(each);
+    }
+    return nodes;
+  }
+
+  private static RedisURI address(
+      LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
+    RedisSentinelConfiguration sentinels = factory.getSentinelConfiguration();
+    if (sentinels != null && factory.isRedisSentinelAware()) {
+      RedisURI address = LettuceConverters.sentinelConfigurationToRedisURI(sentinels);
+      settings(address, factory, configuration);
+      address.getSentinels().forEach(each -> settings(each, factory, configuration));
+      address.setDatabase(factory.getDatabase());
+      configuration
+          .getRedisCredentialsProviderFactory()
+          .ifPresent(
+              provider -> {
+                address.setCredentialsProvider(provider.createCredentialsProvider(sentinels));
+                address
+                    .getSentinels()
+                    .forEach(
+                        each ->
+                            each.setCredentialsProvider(
+                                provider.createSentinelCredentialsProvider(sentinels)));
+              });
+      return address;
+    }
+    RedisStandaloneConfiguration standalone = factory.getStandaloneConfiguration();
+    RedisURI address = uri(standalone.getHostName(), standalone.getPort());
+    settings(address, factory, configuration);
+    address.setDatabase(factory.getDatabase());
+    credentials(
+        address, configuration, standalone, standalone.getUsername(), standalone.getPassword());
+    return address;
+  }
+
+  private static RedisURI uri(String host, int port) {
+    return RedisURI.builder().withHost(host).withPort(port).build();
+  }
+
+  private static void settings(
+      RedisURI uri, LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
+    uri.setSsl(configuration.isUseSsl());
+    uri.setStartTls(configuration.isStartTls());
+    uri.setVerifyPeer(configuration.getVerifyMode());
+    String name = factory.getClientName();
+    if (name != null) {
+      uri.setClientName(name);
+    }
+  }
+
+  private static void credentials(
+      RedisURI uri,
+      LettuceClientConfiguration configuration,
+      RedisConfiguration source,
+      @Nullable String user,
+      RedisPassword password) {
+    if (configuration.getRedisCredentialsProviderFactory().isPresent()) {
+      uri.setCredentialsProvider(
+          configuration
+              .getRedisCredentialsProviderFactory()
+              .get()
+              .createCredentialsProvider(source));
+      return;
+    }
+    if (password.isPresent()) {
+      uri.setCredentialsProvider(
+          new StaticCredentialsProvider(
+              user == null || user.isEmpty() ? null : user, password.get()));
+    }
+  }
+
+  private static void refuseUnsupported(LettuceConnectionFactory factory) {
+    if (factory.getSocketConfiguration() != null) {
+      throw new IllegalStateException(
+          "Paddock does not connect through a Unix socket: define a bean of type"
+              + " dev.paddock.spi.StoreFactory");
+    }
+    // There is no accessor, and what accessors return then is localhost.
+    if (SpringInternals.configuration(factory)
+        instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
+      throw new IllegalStateException(
+          "Paddock does not know which node of a static list is the primary: name it by"
+              + " spring.data.redis.host, use Sentinels, or define a bean of type"
+              + " dev.paddock.spi.StoreFactory");
+    }
+  }
+}

@@ -1,0 +1,163 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Turns a load into the future or publisher that a method returns. A publisher loads when it is
+ * subscribed to, in its subscriber's context, and no thread blocks while it waits.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+final class AsyncResults {
+  private final CacheOperationInvoker invoker;
+  private final Method method;
+  private final Function<ContextView, MethodLoad> loads;
+
+  /**
+   * In Paddock's own caches, a load may outlive its subscriber and that subscriber's transaction.
+   */
+  private final boolean detached;
+
+  /** An invocation can proceed only once, so later subscribers reuse its publisher. */
+  private final Supplier<Object> source;
+
+  AsyncResults(
+      CacheOperationInvoker invoker,
+      Method method,
+      boolean detached,
+      Function<ContextView, MethodLoad> loads) {
+    this.invoker = invoker;
+    this.method = method;
+    this.detached = detached;
+    this.loads = loads;
+    SingletonSupplier<CompletableFuture<Object>> once =
+        SingletonSupplier.of(() -> CompletableFuture.supplyAsync(this::invoke, Runnable::run));
+    this.source = () -> once.obtain().join();
+  }
+
+  private Object invoke() {
+    return requireNonNull(invoker.invoke(), () -> method + " returned null");
+  }
+
+  @SuppressWarnings("unchecked")
+  CompletableFuture<?> future() {
+    MethodLoad load = loads.apply(Context.empty());
+    return cancelling(
+        load, load.retrieve(innermost -> (CompletableFuture<@Nullable Object>) invoke()));
+  }
+
+  /** Spring's proxy turns the function into a cold Mono, so its body does not run yet. */
+  Mono<?> suspending() {
+    Mono<?> body = (Mono<?>) invoke();
+    return mono(() -> body);
+  }
+
+  Object publisher() {
+    ReactiveAdapter adapter =
+        requireNonNull(
+            ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()));
+    return adapter.fromPublisher(
+        adapter.isMultiValue()
+            ? flux(() -> Flux.from(adapter.toPublisher(source.get())))
+            : mono(() -> Mono.from(adapter.toPublisher(source.get()))));
+  }
+
+  private Mono<Object> mono(Supplier<Mono<?>> body) {
+    return Mono.deferContextual(
+        subscriber -> {
+          MethodLoad load = loads.apply(subscriber);
+          return Mono.fromFuture(
+              cancelling(
+                  load,
+                  load.retrieve(
+                      innermost -> {
+                        Context context =
+                            detached
+                                ? Caller.withoutTransaction(subscriber)
+                                : Context.of(subscriber);
+                        CompletableFuture<@Nullable Object> running =
+                            body.get()
+                                .cast(Object.class)
+                                .contextWrite(context.putNonNull(SharedLoad.class, innermost))
+                                .toFuture();
+                        if (!detached) {
+                          load.cancelled().thenRun(() -> running.cancel(false));
+                        }
+                        return running;
+                      })));
+        });
+  }
+
+  /** As in Spring, the caller that runs the method gets each element as it is emitted. */
+  private Flux<Object> flux(Supplier<Flux<Object>> body) {
+    if (detached) {
+      return mono(() -> body.get().collectList()).flatMapIterable(AsyncResults::elements);
+    }
+    return Flux.create(
+        sink -> {
+          AtomicBoolean streamed = new AtomicBoolean();
+          mono(() -> {
+                streamed.set(true);
+                return body.get().doOnNext(sink::next).collectList();
+              })
+              .filter(value -> !streamed.get())
+              .flatMapIterable(AsyncResults::elements)
+              .subscribe(sink::next, sink::error, sink::complete, Context.of(sink.contextView()));
+        });
+  }
+
+  private static Iterable<?> elements(Object cached) {
+    return cached instanceof Iterable<?> all ? all : List.of(cached);
+  }
+
+  private static CompletableFuture<@Nullable Object> cancelling(
+      MethodLoad load, CompletableFuture<@Nullable Object> loading) {
+    CompletableFuture<@Nullable Object> result = withOriginalFailure(loading);
+    result.whenComplete(
+        (value, failure) -> {
+          if (result.isCancelled()) {
+            load.cancelled().complete(true);
+          }
+        });
+    return result;
+  }
+
+  static CompletableFuture<@Nullable Object> withOriginalFailure(
+      CompletableFuture<@Nullable Object> loading) {
+    CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
+    loading.whenComplete(
+        (value, failure) -> {
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            Throwable cause = Workers.unwrap(failure);
+            result.completeExceptionally(
+                cause instanceof ThrowableWrapper wrapper ? wrapper.getOriginal() : cause);
+          }
+        });
+    return result;
+  }
+}

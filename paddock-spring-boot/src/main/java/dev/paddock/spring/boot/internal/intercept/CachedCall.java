@@ -1,0 +1,310 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.adopt.AdoptedEntry;
+import dev.paddock.spring.boot.internal.adopt.WriterRead;
+import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.CallerContext;
+import dev.paddock.spring.boot.internal.load.ProtectedEntry;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.load.UnsharedEntry;
+import dev.paddock.spring.boot.internal.manager.NativeEntry;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.util.ObjectUtils;
+
+/**
+ * One call of an annotated method. It records Spring's lookups, and stands in for the method when
+ * Spring invokes it after a miss.
+ */
+public final class CachedCall implements CacheOperationInvoker {
+  private record Read(Operation operation, Cache cache, Object key, WriterRead observed) {}
+
+  private final ProtectingCacheInterceptor interceptor;
+  private final CacheOperationInvoker invoker;
+  private final Method method;
+  private final @Nullable Object[] args;
+  private final @Nullable SharedLoad parent = SharedLoad.current();
+  private final List<Operation> operations = new ArrayList<>(1);
+  private final List<Read> reads = new ArrayList<>(1);
+  private final List<MethodLoad.Target> targets = new ArrayList<>();
+
+  private @Nullable Operation current;
+  private @Nullable Caller caller;
+  private @Nullable CallerContext context;
+  private boolean hasNativeCache;
+  private volatile boolean takenOver;
+  private volatile @Nullable TooManyLoadsException refusal;
+
+  CachedCall(
+      ProtectingCacheInterceptor interceptor,
+      CacheOperationInvoker invoker,
+      Method method,
+      @Nullable Object[] args) {
+    this.interceptor = interceptor;
+    this.invoker = invoker;
+    this.method = method;
+    this.args = args;
+  }
+
+  void add(Operation operation) {
+    operations.add(operation);
+  }
+
+  public List<Operation> operations() {
+    return operations;
+  }
+
+  /** Compares names and arguments, because nested proxies see different Method objects. */
+  public boolean isCallOf(MethodInvocation invocation) {
+    return invocation.getMethod().getName().equals(method.getName())
+        && Arrays.equals(invocation.getArguments(), args)
+        && !operations.isEmpty()
+        && invocation.getThis() != null
+        && SpringInternals.unproxied(operations.get(0).getTarget())
+            == SpringInternals.unproxied(invocation.getThis());
+  }
+
+  public Method method() {
+    return method;
+  }
+
+  /** First called on the caller's thread. */
+  Caller caller() {
+    if (caller == null) {
+      boolean vetoable = false;
+      for (Operation operation : operations) {
+        vetoable |= operation.hasUnless();
+      }
+      caller = new Caller(method, args, vetoable);
+    }
+    return caller;
+  }
+
+  private CallerContext context() {
+    return context == null ? CallerContext.NONE : context;
+  }
+
+  private void captureContext() {
+    if (context == null) {
+      caller = caller();
+      context = interceptor.protection().captureContext();
+    }
+  }
+
+  /** Asked before Spring reads or writes for a cacheable operation. */
+  boolean takesOver(Operation operation, @Nullable Object result) {
+    current = operation;
+    if (operation.isSync() && isProtected()) {
+      Cache cache = operation.caches().iterator().next();
+      if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
+        addNative(cache, engine, operation.key(result));
+        return true;
+      }
+    }
+    return takenOver;
+  }
+
+  private boolean isProtected() {
+    for (Operation operation : operations) {
+      if (operation.forcesInvocation()) {
+        return false;
+      }
+    }
+    return (interceptor.protection().protectsAll() || requireNonNull(current).isSync())
+        && ResultKind.of(method) != ResultKind.UNSUPPORTED;
+  }
+
+  <T> @Nullable T lookUp(Cache cache, Object key, boolean async, Supplier<@Nullable T> lookup) {
+    if (!isProtected()) {
+      return lookup.get();
+    }
+    Operation operation = requireNonNull(current);
+    if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
+      addNative(cache, engine, key);
+      // The load reads the key itself, which also lets it serve and refresh a stale value.
+      return async || (operations.size() == 1 && operation.caches().size() == 1)
+          ? null
+          : lookup.get();
+    }
+    WriterRead observed = new WriterRead();
+    reads.add(new Read(operation, cache, key, observed));
+    T found = observed.<@Nullable T>during(lookup);
+    if (async && observed.reachedWriter()) {
+      captureContext();
+    }
+    return found;
+  }
+
+  private void addNative(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
+    NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
+    if (ResultKind.of(method) != ResultKind.BLOCKING) {
+      entry.prepareAsync(caller());
+      captureContext();
+    } else if (entry.loadsElsewhere()) {
+      captureContext();
+    }
+    hasNativeCache = true;
+    targets.add(new MethodLoad.Target(requireNonNull(current), cache, key, entry));
+  }
+
+  /**
+   * A lookup that failed has no reply, so in an outage Spring proceeds as it does without Paddock,
+   * except for a load limit.
+   */
+  private void addAdopted(Read read) {
+    WriterRead.Reply miss = read.observed.reply();
+    if (miss == null) {
+      var limited = read.observed.limitedEngine();
+      if (limited != null) {
+        targets.add(
+            new MethodLoad.Target(
+                read.operation, read.cache, read.key, new UnsharedEntry(limited, true)));
+      }
+      return;
+    }
+    if (!miss.trusted()) {
+      ProtectedEntry uncached = new UnsharedEntry(miss.read().cache().engine(), false);
+      targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
+      return;
+    }
+    // Another thread would read a custom writer's values without the caller's context.
+    if (!miss.read().writer().isDirect() && ResultKind.of(method) != ResultKind.BLOCKING) {
+      return;
+    }
+    AdoptedEntry entry =
+        new AdoptedEntry(
+            miss,
+            read.cache,
+            bytes ->
+                context()
+                    .<Cache.@Nullable ValueWrapper>call(
+                        () ->
+                            read.observed
+                                .replaying(bytes)
+                                .<Cache.@Nullable ValueWrapper>during(
+                                    () -> interceptor.read(read.cache, read.key))),
+            error ->
+                interceptor
+                    .getErrorHandler()
+                    .handleCachePutError(error, read.cache, read.key, null));
+    if (!read.observed.onClientThread()) {
+      entry.preferThisThread();
+    }
+    targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, entry));
+  }
+
+  @Override
+  public @Nullable Object invoke() {
+    if (takenOver) {
+      TooManyLoadsException refused = refusal;
+      if (refused != null) {
+        // After a lenient error handler, Spring would run the method without a permit.
+        throw refused;
+      }
+      return invoker.invoke();
+    }
+    reads.forEach(this::addAdopted);
+    if (!reads.isEmpty() && !hasNativeCache) {
+      report();
+    }
+    if (targets.isEmpty()) {
+      return invoker.invoke();
+    }
+    takenOver = true;
+    // Leases are taken in one order everywhere, so that two methods cannot deadlock.
+    targets.sort(Comparator.comparing(target -> target.cache().getName()));
+    Caller asking = caller();
+    ResultKind kind = ResultKind.of(method);
+    if (kind == ResultKind.BLOCKING) {
+      return loadBlocking();
+    }
+    AsyncResults results =
+        new AsyncResults(
+            invoker,
+            method,
+            hasNativeCache,
+            subscriber ->
+                load(
+                    asking.subscribing(subscriber),
+                    subscriber.getOrDefault(SharedLoad.class, parent)));
+    return kind == ResultKind.FUTURE
+        ? results.future()
+        : kind == ResultKind.SUSPENDING ? results.suspending() : results.publisher();
+  }
+
+  private void report() {
+    Read first = reads.get(0);
+    boolean failed =
+        reads.stream()
+            .anyMatch(read -> read.observed.reachedWriter() && read.observed.reply() == null);
+    if (!failed) {
+      report(targets.isEmpty() ? first.cache : null);
+    }
+  }
+
+  /** Tells the summary of a miss, with the cache if it was not protected. */
+  void report(@Nullable Cache unprotected) {
+    interceptor.protection().summary().observed(method, operations.get(0).getTarget(), unprotected);
+  }
+
+  private @Nullable Object loadBlocking() {
+    AtomicReference<@Nullable Object> returned = new AtomicReference<>();
+    Object value =
+        load(caller(), parent)
+            .get(
+                () -> {
+                  Object result = invoker.invoke();
+                  returned.set(result);
+                  return ObjectUtils.unwrapOptional(result);
+                });
+    if (returned.get() instanceof Optional<?> own && own.orElse(null) == value) {
+      return own;
+    }
+    return method.getReturnType() == Optional.class && !(value instanceof Optional)
+        ? Optional.ofNullable(value)
+        : value;
+  }
+
+  /** Loads for an asynchronous {@code sync} method, whose result Spring adapts itself. */
+  CompletableFuture<@Nullable Object> loadSynchronized(
+      Supplier<CompletableFuture<@Nullable Object>> loader) {
+    takenOver = true;
+    reads.forEach(this::addAdopted);
+    return AsyncResults.withOriginalFailure(
+        load(caller(), parent)
+            .retrieve(innermost -> loader.get())
+            .whenComplete(
+                (value, failure) -> {
+                  if (failure != null
+                      && Workers.unwrap(failure) instanceof TooManyLoadsException refused) {
+                    refusal = refused;
+                  }
+                }));
+  }
+
+  private MethodLoad load(Caller asking, @Nullable SharedLoad enclosing) {
+    return new MethodLoad(interceptor, operations, targets, asking, enclosing, context());
+  }
+}

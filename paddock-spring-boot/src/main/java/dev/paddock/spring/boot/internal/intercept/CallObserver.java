@@ -1,0 +1,17 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+
+/** Lets the outbox follow the calls of annotated methods. */
+public interface CallObserver {
+  @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
+
+  /** Runs the put of a {@code CachePut} method. */
+  void update(Cache cache, Object key, Runnable put);
+}

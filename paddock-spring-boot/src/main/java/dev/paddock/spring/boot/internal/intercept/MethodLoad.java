@@ -1,0 +1,156 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.CallerContext;
+import dev.paddock.spring.boot.internal.load.Outcome;
+import dev.paddock.spring.boot.internal.load.ProtectedEntry;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+
+/**
+ * Runs a method inside one {@link SharedLoad} for each of its protected caches, so that an eviction
+ * from any of them refuses that cache's fill. Its other caches get an ordinary put.
+ */
+final class MethodLoad {
+  /** A protected cache that the method's result goes to. */
+  record Target(Operation operation, Cache cache, Object key, ProtectedEntry entry) {}
+
+  private final ProtectingCacheInterceptor interceptor;
+  private final List<Operation> operations;
+  private final List<Target> targets;
+  private final Caller caller;
+  private final @Nullable SharedLoad parent;
+  private final CallerContext context;
+  private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+
+  /** The operations that accept the method's result. Empty if the method has not run. */
+  private volatile List<Operation> storing = List.of();
+
+  MethodLoad(
+      ProtectingCacheInterceptor interceptor,
+      List<Operation> operations,
+      List<Target> targets,
+      Caller caller,
+      @Nullable SharedLoad parent,
+      CallerContext context) {
+    this.interceptor = interceptor;
+    this.operations = operations;
+    this.targets = targets;
+    this.caller = caller;
+    this.parent = parent;
+    this.context = context;
+  }
+
+  /** Completed when the caller no longer wants the result. */
+  CompletableFuture<Boolean> cancelled() {
+    return cancelled;
+  }
+
+  @Nullable Object get(Supplier<@Nullable Object> method) {
+    Object value = get(0, parent, method);
+    if (wasRefused().join()) {
+      forOtherCaches(value, interceptor::evict);
+    }
+    return value;
+  }
+
+  private @Nullable Object get(
+      int index, @Nullable SharedLoad outer, Supplier<@Nullable Object> method) {
+    if (index == targets.size()) {
+      return onResult(method.get());
+    }
+    SharedLoad load = load(targets.get(index), outer);
+    Runnable done = Outcome.expect(targets.get(index).entry, caller);
+    try {
+      return load.get(() -> context.<@Nullable Object>call(() -> get(index + 1, load, method)));
+    } finally {
+      done.run();
+    }
+  }
+
+  /** The method is given the innermost load, by which nested calls are recognized. */
+  CompletableFuture<@Nullable Object> retrieve(
+      Function<@Nullable SharedLoad, CompletableFuture<@Nullable Object>> method) {
+    return retrieve(0, parent, method).thenCompose(this::undoIfRefused);
+  }
+
+  private CompletableFuture<@Nullable Object> retrieve(
+      int index,
+      @Nullable SharedLoad outer,
+      Function<@Nullable SharedLoad, CompletableFuture<@Nullable Object>> method) {
+    if (index == targets.size()) {
+      return method.apply(outer).thenApply(this::onResult);
+    }
+    SharedLoad load = load(targets.get(index), outer);
+    Runnable done = Outcome.expect(targets.get(index).entry, caller);
+    return load.retrieve(() -> retrieve(index + 1, load, method), context, cancelled)
+        .whenComplete((value, failure) -> done.run());
+  }
+
+  private SharedLoad load(Target target, @Nullable SharedLoad outer) {
+    return new SharedLoad(
+        target.entry,
+        caller,
+        outer,
+        value -> storing.contains(target.operation),
+        value -> interceptor.put(target.cache, target.key, value));
+  }
+
+  private @Nullable Object onResult(@Nullable Object value) {
+    storing = operations.stream().filter(operation -> operation.stores(value)).toList();
+    forOtherCaches(value, (cache, key) -> interceptor.put(cache, key, value));
+    return value;
+  }
+
+  private CompletableFuture<@Nullable Object> undoIfRefused(@Nullable Object value) {
+    return wasRefused()
+        .thenApply(
+            refused -> {
+              if (refused) {
+                forOtherCaches(value, interceptor::evict);
+              }
+              return value;
+            });
+  }
+
+  /** Only a method with other caches has to wait for the outcome of its fills. */
+  private CompletableFuture<Boolean> wasRefused() {
+    CompletableFuture<Boolean> any = completedFuture(false);
+    if (storing.stream().anyMatch(operation -> !otherCaches(operation).isEmpty())) {
+      for (Target target : targets) {
+        any = any.thenCombine(target.entry.wasRefused(), Boolean::logicalOr);
+      }
+    }
+    return any;
+  }
+
+  private void forOtherCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
+    for (Operation operation : storing) {
+      otherCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
+    }
+  }
+
+  private List<Cache> otherCaches(Operation operation) {
+    List<Cache> others = new ArrayList<>(operation.caches());
+    for (Target target : targets) {
+      if (target.operation.equals(operation)) {
+        others.remove(target.cache);
+      }
+    }
+    return others;
+  }
+}

@@ -1,0 +1,293 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spring.boot.internal.WriteIntent;
+import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
+import dev.paddock.spring.boot.internal.adopt.WriterRead;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.Permits;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.cache.interceptor.CachePutOperation;
+import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.util.StringUtils;
+
+/**
+ * Spring's cache interceptor, with one change: when all lookups miss, the method and its puts run
+ * as one load in the fleet. Spring still evaluates keys, conditions and {@code unless}, resolves
+ * caches, evicts, and calls the error handler.
+ */
+public final class ProtectingCacheInterceptor extends CacheInterceptor {
+  private static final long serialVersionUID = 1;
+  private static final ThreadLocal<@Nullable CachedCall> CALL = new ThreadLocal<>();
+
+  /** Whether the operation that this thread last cleared to put is a {@code CachePut}. */
+  private static final ThreadLocal<Boolean> UPDATING = ThreadLocal.withInitial(() -> false);
+
+  private final transient Supplier<Protection> protection;
+  private transient volatile @Nullable CallObserver observer;
+
+  public ProtectingCacheInterceptor(
+      CacheInterceptor original, BeanFactory beans, Supplier<Protection> protection) {
+    this.protection = protection;
+    configure(
+        original::getErrorHandler, original::getKeyGenerator, original::getCacheResolver, null);
+    setCacheOperationSource(original.getCacheOperationSource());
+    setBeanFactory(beans);
+  }
+
+  public void observe(CallObserver calls) {
+    observer = calls;
+  }
+
+  Protection protection() {
+    return protection.get();
+  }
+
+  @Override
+  protected @Nullable Object execute(
+      CacheOperationInvoker invoker, Object target, Method method, @Nullable Object[] args) {
+    CachedCall call = new CachedCall(this, () -> as(null, invoker), method, args);
+    CacheOperationInvoker execution =
+        () -> as(call, () -> super.execute(call, target, method, args));
+    CallObserver calls = observer;
+    return calls == null ? execution.invoke() : calls.run(call, execution);
+  }
+
+  private static @Nullable Object as(@Nullable CachedCall call, CacheOperationInvoker task) {
+    CachedCall outer = CALL.get();
+    CALL.set(call);
+    try {
+      return Caller.during(call == null ? null : call::caller, task::invoke);
+    } finally {
+      CALL.set(outer);
+    }
+  }
+
+  private static CachedCall call() {
+    return requireNonNull(CALL.get());
+  }
+
+  @Override
+  protected CacheOperationContext getOperationContext(
+      CacheOperation operation,
+      Method method,
+      @Nullable Object[] args,
+      Object target,
+      Class<?> targetClass) {
+    Operation context =
+        new Operation(
+            getCacheOperationMetadata(operation, method, targetClass), args, target, call());
+    for (Cache cache : context.caches()) {
+      protection().prepare(cache, operation, method, targetClass);
+    }
+    context.call.add(context);
+    return context;
+  }
+
+  @Override
+  protected Cache.@Nullable ValueWrapper doGet(Cache cache, Object key) {
+    return call().lookUp(cache, key, false, () -> read(cache, key));
+  }
+
+  /** The writer protects this call, unless a decorator splits it into a get and a put. */
+  @Override
+  protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> loader) {
+    CachedCall call = call();
+    SharedLoad outer = SharedLoad.current();
+    WriterRead observed = new WriterRead();
+    return observed.<@Nullable T>during(
+        () ->
+            super.doGet(
+                cache,
+                key,
+                () -> {
+                  if (SharedLoad.current() == outer && observed.rejectHit()) {
+                    return replaceUnreadable(cache, key, loader);
+                  }
+                  if (observed.reply() != null && SharedLoad.current() == outer) {
+                    call.report(cache);
+                  }
+                  return SharedLoad.current() == outer && observed.limitedEngine() != null
+                      ? Permits.<@Nullable T>call(
+                          observed.limitedEngine(), () -> callUnchecked(loader))
+                      : loader.call();
+                }));
+  }
+
+  /**
+   * The error handler has swallowed the failure to deserialize a hit. Spring would now run the
+   * method without storing its result, for every caller until the value expires.
+   */
+  private static <T> @Nullable T replaceUnreadable(Cache cache, Object key, Callable<T> loader)
+      throws Exception {
+    List<@Nullable T> own = new ArrayList<>(1);
+    try {
+      return cache.get(
+          key,
+          () -> {
+            own.add(loader.call());
+            return own.get(0);
+          });
+    } catch (Cache.ValueRetrievalException e) {
+      throw e.getCause() instanceof Exception cause ? cause : e;
+    } catch (RuntimeException e) {
+      // The error handler has heard of this call already.
+      return own.isEmpty() ? loader.call() : own.get(0);
+    }
+  }
+
+  private static <T> @Nullable T callUnchecked(Callable<T> loader) {
+    try {
+      return loader.call();
+    } catch (Exception e) {
+      throw SharedLoad.unchecked(e);
+    }
+  }
+
+  @Override
+  protected void doPut(Cache cache, Object key, @Nullable Object value) {
+    if (!UPDATING.get()) {
+      put(cache, key, value);
+      return;
+    }
+    Runnable update = () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
+    CallObserver calls = observer;
+    if (calls == null) {
+      update.run();
+    } else {
+      calls.update(cache, key, update);
+    }
+  }
+
+  @Override
+  protected @Nullable CompletableFuture<?> doRetrieve(Cache cache, Object key) {
+    return call().lookUp(cache, key, true, () -> super.doRetrieve(cache, key));
+  }
+
+  @Override
+  @SuppressWarnings("unchecked")
+  protected <T> CompletableFuture<T> doRetrieve(
+      Cache cache, Object key, Supplier<CompletableFuture<T>> loader) {
+    if (!(Protection.nativeCache(cache) instanceof RedisCacheWriter writer
+        && AdoptedWriter.isAdopted(writer)
+        && writer.supportsAsyncRetrieve())) {
+      return super.doRetrieve(cache, key, loader);
+    }
+    CachedCall call = call();
+    CompletableFuture<?> lookup = doRetrieve(cache, key);
+    if (lookup == null) {
+      return loader.get();
+    }
+    return (CompletableFuture<T>)
+        lookup.thenCompose(
+            found ->
+                found == null
+                    ? call.loadSynchronized(() -> (CompletableFuture<Object>) loader.get())
+                    : CompletableFuture.completedFuture(
+                        found instanceof Cache.ValueWrapper hit ? hit.get() : found));
+  }
+
+  Cache.@Nullable ValueWrapper read(Cache cache, Object key) {
+    return super.doGet(cache, key);
+  }
+
+  void put(Cache cache, Object key, @Nullable Object value) {
+    WriteIntent.FILL.run(cache, () -> super.doPut(cache, key, value));
+  }
+
+  void evict(Cache cache, Object key) {
+    doEvict(cache, key, false);
+  }
+
+  /** One annotation of one call. */
+  public final class Operation extends CacheOperationContext {
+    private final CachedCall call;
+    private final Supplier<Operation> copies;
+
+    private Operation(
+        CacheOperationMetadata metadata, @Nullable Object[] args, Object target, CachedCall call) {
+      super(metadata, args, target);
+      this.call = call;
+      this.copies = () -> new Operation(metadata, args, target, call);
+    }
+
+    @Override
+    public boolean canPutToCache(@Nullable Object value) {
+      boolean puts = super.canPutToCache(value);
+      UPDATING.set(!isCacheable());
+      return puts;
+    }
+
+    /** Spring remembers a context's key and condition, so an early evaluation needs its own. */
+    public Operation copy() {
+      return copies.get();
+    }
+
+    /** Spring skips an operation whose condition fails, which is how the call takes one over. */
+    @Override
+    public boolean isConditionPassing(@Nullable Object result) {
+      if (!isCacheable()) {
+        return super.isConditionPassing(result);
+      }
+      return super.isConditionPassing(result) && !call.takesOver(this, result);
+    }
+
+    public boolean isCacheable() {
+      return getOperation() instanceof CacheableOperation;
+    }
+
+    boolean hasUnless() {
+      return getOperation() instanceof CacheableOperation cacheable
+          && StringUtils.hasText(cacheable.getUnless());
+    }
+
+    boolean isSync() {
+      return getOperation() instanceof CacheableOperation cacheable && cacheable.isSync();
+    }
+
+    /** Whether this is a {@code CachePut} that makes the method run even on a hit. */
+    boolean forcesInvocation() {
+      return getOperation() instanceof CachePutOperation put
+          && (put.getCondition().contains("#result") || super.isConditionPassing(null));
+    }
+
+    boolean stores(@Nullable Object value) {
+      return isCacheable() && super.isConditionPassing(value) && canPutToCache(value);
+    }
+
+    public Collection<? extends Cache> caches() {
+      return getCaches();
+    }
+
+    public Object key(@Nullable Object result) {
+      Object key = getGeneratedKey();
+      if (key == null) {
+        key = generateKey(result);
+      }
+      if (key == null) {
+        throw new IllegalArgumentException(
+            "Null key returned for cache operation [" + getOperation() + "]");
+      }
+      return key;
+    }
+  }
+}

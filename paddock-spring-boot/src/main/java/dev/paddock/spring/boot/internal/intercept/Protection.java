@@ -1,0 +1,170 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheProblem;
+import dev.paddock.Paddock;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.LoadLimits;
+import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
+import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
+import dev.paddock.spring.boot.internal.adopt.Adoption;
+import dev.paddock.spring.boot.internal.load.CallerContext;
+import dev.paddock.spring.boot.internal.manager.CacheMethods;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.core.task.TaskDecorator;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Sets up stampede protection for an application context, and serves its cache interceptor. */
+public final class Protection implements SmartInitializingSingleton, DisposableBean {
+  public static final String BEAN_NAME = "paddockProtection";
+
+  private record Declaration(String cache, Method method, Class<?> target) {}
+
+  private final ConfigurableListableBeanFactory beans;
+  private final PaddockProperties properties;
+  private final Adoption adoption;
+  private final ProtectionSummary summary;
+  private final SingletonSupplier<Optional<TaskDecorator>> decorator;
+  private final Set<Declaration> declared = ConcurrentHashMap.newKeySet();
+
+  public Protection(
+      ConfigurableListableBeanFactory beans, PaddockProperties properties, Adoption adoption) {
+    this.beans = beans;
+    this.properties = properties;
+    this.adoption = adoption;
+    this.summary = new ProtectionSummary(beans, properties, adoption);
+    this.decorator =
+        SingletonSupplier.of(
+            () ->
+                Optional.ofNullable(
+                    CallerContext.decorator(beans.getBeanProvider(TaskDecorator.class))));
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    LoadLimits.check(properties);
+    for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
+      beans.registerDependentBean(factory, BEAN_NAME);
+    }
+    List<CacheAspectSupport> aspects = Beans.existing(beans, CacheAspectSupport.class);
+    aspects.forEach(aspect -> adoption.adopt(aspect.getCacheResolver()));
+    Stream.of(CacheManager.class, CacheResolver.class, Cache.class)
+        .forEach(type -> Beans.existing(beans, type).forEach(adoption::adopt));
+    if (properties.isRequireRedis() && adoption.stores().isEmpty()) {
+      beans.getBeansOfType(Paddock.class);
+    }
+    if (protectsAll()
+        && adoption.stores().isEmpty()
+        && !Beans.existing(beans, CacheMethods.class).isEmpty()) {
+      aspects.stream()
+          .filter(
+              aspect ->
+                  aspect instanceof CacheInterceptor
+                      && !(aspect instanceof ProtectingCacheInterceptor))
+          .forEach(
+              custom ->
+                  custom.setCacheOperationSource(
+                      new SyncCacheOperationSource(
+                          requireNonNull(custom.getCacheOperationSource()))));
+    }
+    decorator.obtain();
+    summary.start(aspects);
+  }
+
+  @Override
+  public void destroy() {
+    adoption.close();
+  }
+
+  /** Returns the engines in use: the Paddock bean, and one per adopted connection factory. */
+  public static List<Paddock> engines(ConfigurableListableBeanFactory beans) {
+    return Stream.concat(
+            Beans.existing(beans, Paddock.class).stream(),
+            adoptedStores(beans).map(AdoptedStore::paddock))
+        .toList();
+  }
+
+  public static Stream<AdoptedStore> adoptedStores(ConfigurableListableBeanFactory beans) {
+    return Beans.existing(beans, Protection.class).stream()
+        .flatMap(protection -> protection.adoption.stores().stream());
+  }
+
+  public static List<CacheProblem> problems(ConfigurableListableBeanFactory beans) {
+    return engines(beans).stream().flatMap(engine -> engine.problems().stream()).toList();
+  }
+
+  public Adoption adoption() {
+    return adoption;
+  }
+
+  public ProtectionSummary summary() {
+    return summary;
+  }
+
+  boolean protectsAll() {
+    return properties.isProtectAll();
+  }
+
+  CallerContext captureContext() {
+    return CallerContext.capture(decorator.obtain().orElse(null));
+  }
+
+  /** Readies a cache that was resolved for a call, which startup may not have known of. */
+  void prepare(Cache cache, CacheOperation operation, Method method, Class<?> target) {
+    Object backend = nativeCache(cache);
+    if (!(backend instanceof dev.paddock.Cache)) {
+      if (!AdoptedWriter.isAdopted(backend)) {
+        adoption.inspect(cache);
+      }
+    } else if (!(operation instanceof CacheEvictOperation)
+        && !operation.getCacheNames().contains(cache.getName())) {
+      Declaration declaration = new Declaration(cache.getName(), method, target);
+      if (!declared.contains(declaration)) {
+        Type type = CacheMethods.valueType(method, target);
+        if (type != null) {
+          Beans.existing(beans, CacheMethods.class)
+              .forEach(
+                  methods ->
+                      methods
+                          .types(cache.getName())
+                          .declare(type, ClassUtils.getQualifiedMethodName(method, target)));
+        }
+        declared.add(declaration);
+      }
+    }
+  }
+
+  public static @Nullable Object nativeCache(Cache cache) {
+    try {
+      return cache.getNativeCache();
+    } catch (RuntimeException e) {
+      // Spring never calls this method, so custom caches may not implement it.
+      return null;
+    }
+  }
+}

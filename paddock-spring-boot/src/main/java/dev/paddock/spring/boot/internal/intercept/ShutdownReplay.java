@@ -1,0 +1,67 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import dev.paddock.Paddock;
+import dev.paddock.spring.boot.internal.Workers;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Replays queued evictions once more at shutdown. Doing so when beans are destroyed is too late,
+ * because Spring has stopped the connection factories by then.
+ */
+public final class ShutdownReplay implements SmartLifecycle {
+  private static final Duration LIMIT = Duration.ofSeconds(4);
+
+  private final ConfigurableListableBeanFactory beans;
+  private volatile boolean running;
+
+  public ShutdownReplay(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  /** After the web server has drained, and just before the connection factories in phase 0. */
+  @Override
+  public int getPhase() {
+    return 1;
+  }
+
+  @Override
+  public void start() {
+    running = true;
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
+  }
+
+  @Override
+  public void stop() {
+    running = false;
+    CompletableFuture<?>[] replays =
+        Protection.engines(beans).stream()
+            .map(engine -> Workers.start(() -> flush(engine)))
+            .toArray(CompletableFuture[]::new);
+    // Fills and releases in the background would otherwise leave their leases behind.
+    CompletableFuture<?>[] commands =
+        Protection.adoptedStores(beans)
+            .map(store -> store.route().idle())
+            .toArray(CompletableFuture[]::new);
+    // Each queue logs what it still holds when it is closed.
+    Workers.awaitQuietly(
+        CompletableFuture.allOf(
+            CompletableFuture.allOf(replays), CompletableFuture.allOf(commands)),
+        LIMIT);
+  }
+
+  private static CompletableFuture<@Nullable Object> flush(Paddock engine) {
+    return engine.invalidator().flush().toCompletableFuture().thenApply(ended -> null);
+  }
+}

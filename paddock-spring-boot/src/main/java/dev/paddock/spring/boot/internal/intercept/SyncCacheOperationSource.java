@@ -1,0 +1,63 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.manager.RecordingCacheOperationSource;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheOperationSource;
+import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.core.MethodClassKey;
+import org.springframework.util.StringUtils;
+
+/**
+ * Protects Paddock's own caches behind an application's subclass of the cache interceptor, by
+ * setting {@code sync} where Spring allows it. {@code SubscriberContexts} preserves the Reactor
+ * context.
+ */
+final class SyncCacheOperationSource implements CacheOperationSource {
+  private final CacheOperationSource source;
+  private final Map<MethodClassKey, Collection<CacheOperation>> known = new ConcurrentHashMap<>();
+
+  SyncCacheOperationSource(CacheOperationSource source) {
+    this.source = source;
+  }
+
+  @Override
+  public @Nullable Collection<CacheOperation> getCacheOperations(
+      Method method, @Nullable Class<?> targetClass) {
+    Collection<CacheOperation> operations = source.getCacheOperations(method, targetClass);
+    if (operations != null
+        && operations.size() == 1
+        && operations.iterator().next() instanceof CacheableOperation only
+        && only.getCacheNames().size() == 1
+        && !StringUtils.hasText(only.getUnless())
+        && only.getCacheResolver().isEmpty()
+        && RecordingCacheOperationSource.isOurs(only)
+        && ResultKind.of(method) != ResultKind.UNSUPPORTED) {
+      return known.computeIfAbsent(
+          new MethodClassKey(method, targetClass), key -> List.of(withSync(only)));
+    }
+    return operations;
+  }
+
+  private static CacheOperation withSync(CacheableOperation operation) {
+    CacheableOperation.Builder builder = new CacheableOperation.Builder();
+    builder.setName(operation.getName());
+    builder.setCacheNames(operation.getCacheNames().toArray(new String[0]));
+    builder.setKey(operation.getKey());
+    builder.setKeyGenerator(operation.getKeyGenerator());
+    builder.setCacheManager(operation.getCacheManager());
+    builder.setCondition(operation.getCondition());
+    builder.setSync(true);
+    return builder.build();
+  }
+}

@@ -1,0 +1,162 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.Arrays;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.Cache.ValueRetrievalException;
+import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
+import org.springframework.cache.support.SimpleValueWrapper;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * A vetoed result or an exception, and the rule for which waiters may share it.
+ *
+ * <p>It may be specific to its caller, and nobody evicts what is never cached. So a waiter shares
+ * it only if it asked the same question before the load began and, unless the result is null, the
+ * previous load by another caller ended the same way. A herd then costs two loads per process.
+ */
+public final class Outcome {
+  /** In an {@link UnstoredResult}: asking the cache again is pointless. */
+  public static final Object UNAVAILABLE = new Object();
+
+  /** The latest outcome per key hash. A collision only costs loads. */
+  private static final AtomicReferenceArray<Trace> RECENT = new AtomicReferenceArray<>(1024);
+
+  /** Calls in progress per key hash, so that a vetoed result is serialized only for a herd. */
+  private static final AtomicIntegerArray CALLS = new AtomicIntegerArray(RECENT.length());
+
+  private record Trace(int key, int fingerprint, long endNanos) {}
+
+  /** Carries a failed outcome through the engine. */
+  public static final class Failure extends ThrowableWrapper {
+    private static final long serialVersionUID = 1;
+
+    final transient Outcome outcome;
+
+    private Failure(Outcome outcome, Throwable thrown) {
+      super(thrown);
+      this.outcome = outcome;
+    }
+  }
+
+  private final Caller caller;
+  private final long startNanos;
+  private final @Nullable Object value;
+  private final @Nullable Throwable failure;
+  private final byte @Nullable [] snapshot;
+  private final boolean repeated;
+
+  Outcome(
+      ProtectedEntry entry,
+      Caller caller,
+      long startNanos,
+      @Nullable Object value,
+      @Nullable Throwable failure) {
+    this.caller = caller;
+    this.startNanos = startNanos;
+    this.value = value;
+    this.failure = failure;
+    this.snapshot = value == null || CALLS.get(slot(entry)) < 2 ? null : entry.snapshot(value);
+    int key = entry.id().hashCode();
+    int fingerprint =
+        failure != null ? original(failure).getClass().hashCode() : Arrays.hashCode(snapshot);
+    Trace previous = RECENT.getAndSet(slot(entry), new Trace(key, fingerprint, System.nanoTime()));
+    this.repeated =
+        previous != null
+            && previous.key == key
+            && previous.fingerprint == fingerprint
+            && caller.beganBefore(previous.endNanos);
+  }
+
+  /** Counts a call that could share a vetoed result, until the returned task is run. */
+  public static Runnable expect(ProtectedEntry entry, Caller caller) {
+    if (!caller.isVetoable()) {
+      return () -> {};
+    }
+    int slot = slot(entry);
+    CALLS.incrementAndGet(slot);
+    return () -> CALLS.decrementAndGet(slot);
+  }
+
+  private static int slot(ProtectedEntry entry) {
+    return Math.floorMod(entry.id().hashCode(), RECENT.length());
+  }
+
+  /** Returns the outcome inside what a {@link ProtectedEntry} threw, or null. */
+  static @Nullable Outcome in(Throwable thrown) {
+    if (thrown instanceof UnstoredResult unstored && unstored.result() instanceof Outcome outcome) {
+      return outcome;
+    }
+    return thrown instanceof Failure failed ? failed.outcome : null;
+  }
+
+  /** Strips Spring's wrappers from a method's exception. */
+  static Throwable original(Throwable thrown) {
+    Throwable cause = thrown.getCause();
+    return cause != null
+            && (thrown instanceof ThrowableWrapper || thrown instanceof ValueRetrievalException)
+        ? original(cause)
+        : thrown;
+  }
+
+  RuntimeException toException() {
+    return failure == null ? new UnstoredResult(this) : new Failure(this, original(failure));
+  }
+
+  boolean isFailure() {
+    return failure != null;
+  }
+
+  /** Returns or throws what the method did. */
+  @Nullable Object get() {
+    if (failure != null) {
+      throw SharedLoad.unchecked(failure);
+    }
+    return value;
+  }
+
+  /** Whether an outcome like this one could ever answer the waiter. */
+  boolean suits(Caller waiter) {
+    if (!waiter.asksSameAs(caller)) {
+      return false;
+    }
+    if (failure == null) {
+      return value == null || (snapshot != null && waiter.hasSameUserAs(caller));
+    }
+    Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
+    return !Caller.isSecurityType(original(failure).getClass())
+        && !(root instanceof CancellationException)
+        && !(root instanceof InterruptedException);
+  }
+
+  /**
+   * Returns the waiter's own copy or throws the exception. Returns null if it may not be shared.
+   */
+  Cache.@Nullable ValueWrapper shareWith(Caller waiter, ProtectedEntry entry) {
+    if (!entry.isUnambiguous()
+        || !suits(waiter)
+        || !waiter.beganBefore(startNanos)
+        || !(repeated || (value == null && failure == null))) {
+      return null;
+    }
+    if (value == null) {
+      return new SimpleValueWrapper(get());
+    }
+    try {
+      Object copy = entry.restore(requireNonNull(snapshot));
+      return value.getClass().isInstance(copy) ? new SimpleValueWrapper(copy) : null;
+    } catch (RuntimeException e) {
+      // The application never deserializes such a result, so this is no error of its own.
+      return null;
+    }
+  }
+}

@@ -1,0 +1,300 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.load;
+
+import dev.paddock.CacheConfiguration;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadLimit;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.spring.boot.internal.Workers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
+import org.springframework.cache.support.SimpleValueWrapper;
+import org.springframework.util.ConcurrentReferenceHashMap;
+
+/**
+ * One caller's load of one key. The caller runs its method under the lease or waits for another
+ * caller's load. After two loads that yield nothing for it, it runs its method without caching.
+ */
+@SuppressWarnings("FutureReturnValueIgnored")
+public final class SharedLoad {
+  private static final int ATTEMPTS = 2;
+
+  /** How long to wait for a load that may in turn be waiting for this call or its connection. */
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  private static final ThreadLocal<@Nullable SharedLoad> CURRENT = new ThreadLocal<>();
+
+  /** Held softly, because an asynchronous method may never complete. */
+  private static final Map<Object, SharedLoad> RUNNING = new ConcurrentReferenceHashMap<>();
+
+  private final ProtectedEntry entry;
+  private final Caller caller;
+  private final @Nullable SharedLoad parent;
+  private final Predicate<@Nullable Object> cacheable;
+  private final Consumer<@Nullable Object> put;
+
+  /** Set while a call of another method runs beside this load, in case it is nested in it. */
+  private final AtomicBoolean bypassed = new AtomicBoolean();
+
+  private @Nullable SharedLoad suspect;
+  private Runnable endBypass = () -> {};
+  private int attempts;
+
+  /** Set if the load that holds the key may be waiting for this call, and so for its permit. */
+  private boolean skipsLimit;
+
+  private volatile Executor scope;
+  private volatile boolean running;
+  private volatile long startNanos;
+
+  /** Returns or throws what this caller's own method did. */
+  private volatile @Nullable Supplier<@Nullable Object> own;
+
+  /** The put of a nested call for the same key, which counts if this load stores nothing. */
+  private volatile @Nullable Runnable nestedPut;
+
+  public SharedLoad(
+      ProtectedEntry entry,
+      Caller caller,
+      @Nullable SharedLoad parent,
+      Predicate<@Nullable Object> cacheable,
+      Consumer<@Nullable Object> put) {
+    this.entry = entry;
+    this.caller = caller;
+    this.parent = parent;
+    this.cacheable = cacheable;
+    this.put = put;
+    this.scope = parent == null ? LoadLimit.currentScope() : parent.scope;
+  }
+
+  /** Returns the load whose method this thread is running. */
+  public static @Nullable SharedLoad current() {
+    return CURRENT.get();
+  }
+
+  /** Returns the grants of the loads whose methods this thread is inside. */
+  public static List<Grant> grants() {
+    List<Grant> grants = new ArrayList<>(0);
+    for (SharedLoad load = CURRENT.get(); load != null; load = load.parent) {
+      Grant grant = load.running ? load.entry.grant() : null;
+      if (grant != null) {
+        grants.add(grant);
+      }
+    }
+    return grants;
+  }
+
+  public @Nullable Object get(Supplier<@Nullable Object> method) {
+    SharedLoad outer = enclosing();
+    if (outer != null) {
+      return offer(outer, method.get());
+    }
+    while (attempts < ATTEMPTS && !entry.isHeldByThisThread()) {
+      try {
+        return entry.get(() -> run(method), patience());
+      } catch (RuntimeException e) {
+        Cache.ValueWrapper answer = recover(e);
+        if (answer != null) {
+          return answer.get();
+        }
+      }
+    }
+    return getUncached(method);
+  }
+
+  public @Nullable Object getUncached(Supplier<@Nullable Object> method) {
+    try {
+      return Permits.<@Nullable Object>call(
+          skipsLimit ? null : entry.engine(), () -> uncached(method));
+    } finally {
+      endBypass.run();
+    }
+  }
+
+  public CompletableFuture<@Nullable Object> retrieve(
+      Supplier<CompletableFuture<@Nullable Object>> method,
+      CallerContext context,
+      CompletableFuture<?> cancelled) {
+    SharedLoad outer = enclosing();
+    if (outer != null) {
+      return Workers.start(method).thenApply(value -> offer(outer, value));
+    }
+    if (attempts >= ATTEMPTS) {
+      return Permits.within(
+              scope,
+              () ->
+                  Permits.start(
+                      skipsLimit ? null : entry.engine(),
+                      () -> context.call(() -> uncached(method))))
+          .whenComplete((value, failure) -> endBypass.run());
+    }
+    CompletableFuture<@Nullable Object> attempt =
+        Workers.start(
+            () ->
+                Permits.within(
+                    scope,
+                    () -> entry.retrieve(() -> context.call(() -> start(method)), patience())));
+    cancelled.thenRun(() -> attempt.cancel(false));
+    return attempt.exceptionallyCompose(
+        failure -> {
+          Cache.ValueWrapper answer = recover(Workers.unwrap(failure));
+          return answer != null
+              ? CompletableFuture.completedFuture(answer.get())
+              : retrieve(method, context, cancelled);
+        });
+  }
+
+  private @Nullable Object run(Supplier<@Nullable Object> method) {
+    begin();
+    Object value;
+    try {
+      value = within(method);
+    } catch (RuntimeException | Error e) {
+      return end(null, e);
+    }
+    return end(value, null);
+  }
+
+  private CompletableFuture<@Nullable Object> start(
+      Supplier<CompletableFuture<@Nullable Object>> method) {
+    begin();
+    return Workers.start(() -> within(method))
+        .handle((value, failure) -> end(value, failure == null ? null : Workers.unwrap(failure)));
+  }
+
+  private <T extends @Nullable Object> T uncached(Supplier<T> method) {
+    scope = LoadLimit.currentScope();
+    return within(method);
+  }
+
+  private <T extends @Nullable Object> T within(Supplier<T> method) {
+    SharedLoad before = CURRENT.get();
+    CURRENT.set(this);
+    try {
+      return Permits.within(scope, method);
+    } finally {
+      CURRENT.set(before);
+    }
+  }
+
+  private void begin() {
+    startNanos = System.nanoTime();
+    running = true;
+    Grant grant = entry.grant();
+    scope = grant == null ? LoadLimit.currentScope() : grant.scope();
+    RUNNING.put(entry.id(), this);
+  }
+
+  private @Nullable Object end(@Nullable Object value, @Nullable Throwable thrown) {
+    running = false;
+    RUNNING.remove(entry.id(), this);
+    Throwable failure = thrown;
+    try {
+      if (failure == null && cacheable.test(value)) {
+        entry.store(() -> put.accept(value));
+        return value;
+      }
+      Runnable nested = nestedPut;
+      if (nested != null) {
+        entry.store(nested);
+      }
+    } catch (RuntimeException | Error e) {
+      failure = e;
+    }
+    Outcome outcome =
+        new Outcome(entry, caller, startNanos, failure == null ? value : null, failure);
+    own = outcome::get;
+    throw outcome.toException();
+  }
+
+  /** Returns or throws the caller's answer, or returns null if it has none yet. */
+  private Cache.@Nullable ValueWrapper recover(Throwable thrown) {
+    Supplier<@Nullable Object> mine = own;
+    if (mine != null) {
+      return new SimpleValueWrapper(mine.get());
+    }
+    SharedLoad holder = suspect;
+    if (holder != null && thrown instanceof FillTimeoutException) {
+      if (caller.mayStarve(holder.caller)) {
+        attempts = ATTEMPTS;
+      } else if (holder.bypassed.compareAndSet(false, true)) {
+        attempts = ATTEMPTS;
+        endBypass = () -> holder.bypassed.set(false);
+      }
+      skipsLimit = attempts == ATTEMPTS;
+      return null;
+    }
+    Outcome outcome = Outcome.in(thrown);
+    if (outcome == null) {
+      if (!(thrown instanceof UnstoredResult unstored)) {
+        throw unchecked(thrown);
+      }
+      attempts = Outcome.UNAVAILABLE.equals(unstored.result()) ? ATTEMPTS : attempts + 1;
+      return null;
+    }
+    if (outcome.isFailure() && !entry.configuration().coolDown().isZero()) {
+      return new SimpleValueWrapper(outcome.get());
+    }
+    // After a failure the next load may well succeed, and then it serves everybody.
+    attempts = outcome.isFailure() || outcome.suits(caller) ? attempts + 1 : ATTEMPTS;
+    return outcome.shareWith(caller, entry);
+  }
+
+  private @Nullable SharedLoad enclosing() {
+    for (SharedLoad outer = parent; outer != null; outer = outer.parent) {
+      if (outer.running && outer.entry.id().equals(entry.id())) {
+        return outer;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Object offer(SharedLoad outer, @Nullable Object value) {
+    if (cacheable.test(value)) {
+      outer.nestedPut = () -> put.accept(value);
+    }
+    return value;
+  }
+
+  /** A nested call on another thread looks like any other, except that its method differs. */
+  public static @Nullable Duration patience(ProtectedEntry entry, Caller caller) {
+    return suspect(entry, caller) == null ? null : PATIENCE;
+  }
+
+  private @Nullable Duration patience() {
+    suspect = suspect(entry, caller);
+    return suspect == null ? null : PATIENCE;
+  }
+
+  private static @Nullable SharedLoad suspect(ProtectedEntry entry, Caller caller) {
+    SharedLoad holder = RUNNING.get(entry.id());
+    CacheConfiguration<?, ?> configuration = entry.configuration();
+    // An explicit max-wait applies as it is.
+    return holder == null
+            || (holder.caller.callsSameMethodAs(caller) && !caller.mayStarve(holder.caller))
+            || !configuration.maxWait().equals(configuration.maxLoadTime())
+        ? null
+        : holder;
+  }
+
+  public static RuntimeException unchecked(Throwable thrown) {
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    return thrown instanceof RuntimeException runtime ? runtime : new ThrowableWrapper(thrown);
+  }
+}

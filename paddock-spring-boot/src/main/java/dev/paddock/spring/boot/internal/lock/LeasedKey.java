@@ -1,0 +1,179 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.spring.boot.Leased;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.RecordComponent;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.context.expression.MethodBasedEvaluationContext;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.core.convert.TypeDescriptor;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.VariableReference;
+import org.springframework.expression.spel.standard.SpelExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.StandardTypeConverter;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** The key expression of a {@link Leased} method. Equal values give the same text in every JVM. */
+public final class LeasedKey {
+  private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
+
+  private final SpelExpression expression;
+  private final Method method;
+
+  LeasedKey(String source, Method method) {
+    this.expression = new SpelExpressionParser().parseRaw(source);
+    this.method = method;
+    Map<String, Class<?>> variables =
+        new HashMap<>(Map.of("#root", Object.class, "#this", Object.class));
+    var names = NAMES.getParameterNames(method);
+    Class<?>[] types = method.getParameterTypes();
+    for (int i = 0; names != null && i < names.length; i++) {
+      variables.put("#" + names[i], types[i]);
+    }
+    for (int i = 0; i < types.length; i++) {
+      variables.put("#p" + i, types[i]);
+      variables.put("#a" + i, types[i]);
+    }
+    checkVariables(expression.getAST(), variables.keySet());
+    Class<?> type = variables.get(source.strip());
+    if (type != null
+        && Modifier.isFinal(type.getModifiers())
+        && !type.isPrimitive()
+        && !type.isArray()) {
+      requireToString(type);
+    }
+  }
+
+  private static void checkVariables(SpelNode node, Set<String> known) {
+    if (node instanceof VariableReference && !known.contains(node.toStringAST())) {
+      throw new IllegalArgumentException(
+          "key refers to "
+              + node.toStringAST()
+              + ", which is not a parameter: check the name, compile with -parameters, or use #p0");
+    }
+    for (int i = 0; i < node.getChildCount(); i++) {
+      checkVariables(node.getChild(i), known);
+    }
+  }
+
+  private static void requireToString(Class<?> type) {
+    if (ClassUtils.getMethod(type, "toString").getDeclaringClass() == Object.class) {
+      throw new IllegalArgumentException(
+          "key of type "
+              + type.getName()
+              + " has no toString(), so it cannot identify a call: use a property, such as #p0.id");
+    }
+  }
+
+  String evaluate(Object target, @Nullable Object[] arguments) {
+    MethodBasedEvaluationContext context =
+        new MethodBasedEvaluationContext(target, method, arguments, NAMES);
+    context.setTypeConverter(new Operands());
+    Object value = expression.getValue(context);
+    if (value == null) {
+      throw new IllegalArgumentException("key " + expression.getExpressionString() + " is null");
+    }
+    return text(value);
+  }
+
+  /**
+   * Same as {@code toString()} wherever that is stable, since all processes must agree on names.
+   */
+  public static String text(@Nullable Object value) {
+    if (value == null) {
+      return "null";
+    }
+    if (value.getClass().isArray()) {
+      return text(Arrays.asList(ObjectUtils.toObjectArray(value)));
+    }
+    if (value instanceof Collection<?> items) {
+      Stream<String> parts = items.stream().map(LeasedKey::text);
+      return (value instanceof Set<?> ? parts.sorted() : parts).toList().toString();
+    }
+    if (value instanceof Map.Entry<?, ?> entry
+        && value.toString().equals(entry.getKey() + "=" + entry.getValue())) {
+      return text(entry.getKey()) + "=" + text(entry.getValue());
+    }
+    if (value instanceof Map<?, ?> map) {
+      return map.entrySet().stream()
+          .map(entry -> text(entry.getKey()) + "=" + text(entry.getValue()))
+          .sorted()
+          .collect(Collectors.joining(", ", "{", "}"));
+    }
+    if (value instanceof Optional<?> optional) {
+      return optional.map(LeasedKey::text).toString();
+    }
+    if (value instanceof Record && recordText(value, String::valueOf).equals(value.toString())) {
+      return recordText(value, LeasedKey::text);
+    }
+    requireToString(value.getClass());
+    return value.toString();
+  }
+
+  private static String recordText(Object value, Function<@Nullable Object, String> format) {
+    StringJoiner text = new StringJoiner(", ", value.getClass().getSimpleName() + "[", "]");
+    for (RecordComponent component : value.getClass().getRecordComponents()) {
+      Method accessor = component.getAccessor();
+      ReflectionUtils.makeAccessible(accessor);
+      text.add(
+          component.getName() + "=" + format.apply(ReflectionUtils.invokeMethod(accessor, value)));
+    }
+    return text.toString();
+  }
+
+  /** Applies the same rules to the operands of a string concatenation. */
+  private static final class Operands extends StandardTypeConverter {
+    @Override
+    public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {
+      return target.getType() == String.class || super.canConvert(source, target);
+    }
+
+    @Override
+    public @Nullable Object convertValue(
+        @Nullable Object value, @Nullable TypeDescriptor source, TypeDescriptor target) {
+      if (value != null && target.getType() == String.class) {
+        if (value instanceof Set<?> set) {
+          return set.stream().map(LeasedKey::text).sorted().collect(Collectors.joining(","));
+        }
+        if (!super.canConvert(source, target)) {
+          return text(value);
+        }
+        if (value instanceof Collection<?> items) {
+          return items.stream().map(this::operand).collect(Collectors.joining(","));
+        }
+        if (value instanceof Object[] items) {
+          return operand(Arrays.asList(items));
+        }
+        if (value instanceof Optional<?> optional && optional.isPresent()) {
+          return operand(optional.get());
+        }
+      }
+      return super.convertValue(value, source, target);
+    }
+
+    private String operand(@Nullable Object value) {
+      return String.valueOf(
+          convertValue(
+              value, TypeDescriptor.forObject(value), TypeDescriptor.valueOf(String.class)));
+    }
+  }
+}

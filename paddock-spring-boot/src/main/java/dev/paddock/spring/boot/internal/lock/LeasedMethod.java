@@ -1,0 +1,148 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseTimeoutException;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Logs;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+
+/** The validated settings of one {@link Leased} method. */
+public final class LeasedMethod {
+  private static final Log log = Logs.of(Leased.class);
+
+  final Class<?> returned;
+  final boolean suspending;
+  final boolean multiValued;
+  final @Nullable ReactiveAdapter publisher;
+  final LeaseOptions options;
+  private final Method method;
+  private final String base;
+  private final @Nullable LeasedKey key;
+  private final boolean failWhenHeld;
+
+  LeasedMethod(
+      Leased leased,
+      Method method,
+      PaddockProperties.LeaseSettings settings,
+      UnaryOperator<String> resolve) {
+    this.method = method;
+    returned = method.getReturnType();
+    suspending = KotlinDetector.isSuspendingFunction(method);
+    failWhenHeld = leased.whenHeld() == Leased.WhenHeld.FAIL;
+    publisher =
+        returnsStage() ? null : ReactiveAdapterRegistry.getSharedInstance().getAdapter(returned);
+    multiValued =
+        publisher != null
+            ? publisher.isMultiValue()
+            : new MethodParameter(method, -1)
+                .getParameterType()
+                .getName()
+                .equals("kotlinx.coroutines.flow.Flow");
+    if (returnsStage() && !returned.isAssignableFrom(CompletableFuture.class)) {
+      throw new IllegalArgumentException("return a CompletableFuture or a CompletionStage");
+    }
+    if (publisher != null && !returned.isAssignableFrom(publisher.getReactiveType())) {
+      throw new IllegalArgumentException(
+          "return a " + publisher.getReactiveType().getName() + ", not a subtype");
+    }
+    if (returned.isPrimitive() && returned != void.class && !failWhenHeld) {
+      throw new IllegalArgumentException(
+          "it returns "
+              + returned
+              + ", which can't represent a skipped call: return an object, or set whenHeld = FAIL");
+    }
+    base = settings.getNamePrefix() + resolve.apply(leased.value());
+    key = leased.key().isEmpty() ? null : new LeasedKey(resolve.apply(leased.key()), method);
+    if ((base.isEmpty() && key == null)
+        || base.length() > 200
+        || base.chars().anyMatch(Character::isISOControl)) {
+      throw new IllegalArgumentException(
+          "the name must have 1 to 200 characters and no control characters");
+    }
+    Duration leaseTime =
+        duration(resolve.apply(leased.leaseTime()), settings.getLeaseTime(), "leaseTime");
+    Duration renewFor =
+        duration(resolve.apply(leased.renewFor()), settings.getRenewFor(), "renewFor");
+    LeaseOptions chosen =
+        loggingLoss()
+            .portableLeaseTime(leaseTime)
+            .waitTime(duration(resolve.apply(leased.waitTime()), Duration.ZERO, "waitTime"))
+            .holdAtLeast(duration(resolve.apply(leased.atLeastFor()), Duration.ZERO, "atLeastFor"));
+    if (renewFor.compareTo(leaseTime) >= 0) {
+      chosen = chosen.renewFor(renewFor);
+    }
+    options = leased.interruptOnLoss() ? chosen.interruptOnLoss() : chosen;
+  }
+
+  /** Default options that log a lost lease. */
+  public static LeaseOptions loggingLoss() {
+    return LeaseOptions.defaults()
+        .onLost(
+            lease ->
+                log.warn(
+                    "Lease \""
+                        + lease.name()
+                        + "\" (token "
+                        + lease.fencingToken()
+                        + ") was lost before its work ended; another process may now run it too"));
+  }
+
+  static String describe(Method method) {
+    return "@Leased on " + method.getDeclaringClass().getName() + "." + method.getName() + "(): ";
+  }
+
+  private static Duration duration(String text, Duration otherwise, String attribute) {
+    Duration value;
+    try {
+      value = text.isEmpty() ? otherwise : DurationStyle.detectAndParse(text);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          attribute + " = \"" + text + "\" is not a duration such as 30s or PT10M", e);
+    }
+    if (value.isNegative() || value.compareTo(Duration.ofDays(1)) > 0) {
+      throw new IllegalArgumentException(attribute + " must be between 0 and 1 day, is " + value);
+    }
+    return value;
+  }
+
+  boolean returnsStage() {
+    return CompletionStage.class.isAssignableFrom(returned);
+  }
+
+  String name(Object target, @Nullable Object[] arguments) {
+    try {
+      return key == null ? base : base + ":" + key.evaluate(target, arguments);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(describe(method) + e.getMessage(), e);
+    }
+  }
+
+  /** Logs the skipped call, or throws if the method asked for that. */
+  void onHeld(String name) {
+    if (failWhenHeld) {
+      throw new LeaseTimeoutException(
+          "another owner held the lease \""
+              + name
+              + "\" for the whole waitTime of "
+              + options.waitTime(),
+          options.waitTime());
+    }
+    log.debug("skipped: another owner holds the lease \"" + name + "\"");
+  }
+}

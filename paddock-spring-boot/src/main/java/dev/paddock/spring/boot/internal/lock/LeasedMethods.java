@@ -1,0 +1,153 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockProperties;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.core.MethodClassKey;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Finds methods that are {@link Leased}, checks them when their bean is made, and runs them. */
+public final class LeasedMethods extends StaticMethodMatcherPointcut implements MethodInterceptor {
+
+  private final SingletonSupplier<LeaseLock> lock;
+  private final Supplier<PaddockProperties> properties;
+  private final UnaryOperator<@Nullable String> placeholders;
+  private final Set<LeasedCall> running = ConcurrentHashMap.newKeySet();
+  private final Map<MethodClassKey, Optional<LeasedMethod>> known = new ConcurrentHashMap<>();
+
+  public LeasedMethods(
+      Supplier<LeaseLock> lock,
+      Supplier<PaddockProperties> properties,
+      UnaryOperator<@Nullable String> placeholders) {
+    // Cached, because the bean factory hands out no beans while it shuts down.
+    this.lock = SingletonSupplier.of(lock);
+    this.properties = properties;
+    this.placeholders = placeholders;
+  }
+
+  @Override
+  public boolean matches(Method method, Class<?> targetClass) {
+    return find(method, targetClass).isPresent();
+  }
+
+  /** Has the lock made if any bean so far has a leased method. */
+  public void connectIfUsed() {
+    if (known.values().stream().anyMatch(Optional::isPresent)) {
+      var unused = lock.get();
+    }
+  }
+
+  private Optional<LeasedMethod> find(Method method, Class<?> target) {
+    MethodClassKey key = new MethodClassKey(method, target);
+    Optional<LeasedMethod> found = known.get(key);
+    if (found == null) {
+      Method specific = AopUtils.getMostSpecificMethod(method, target);
+      Leased leased = AnnotatedElementUtils.findMergedAnnotation(specific, Leased.class);
+      // Not inside the map's own lock: reading asks for beans, which are matched here too.
+      found = leased == null ? Optional.empty() : Optional.of(read(leased, specific));
+      known.put(key, found);
+    }
+    return found;
+  }
+
+  private LeasedMethod read(Leased leased, Method method) {
+    PaddockProperties.LeaseSettings settings = properties.get().getLeases();
+    try {
+      return new LeasedMethod(
+          leased,
+          method,
+          settings,
+          text -> Objects.requireNonNullElse(placeholders.apply(text), ""));
+    } catch (RuntimeException e) {
+      throw new IllegalStateException(LeasedMethod.describe(method) + e.getMessage(), e);
+    }
+  }
+
+  /** Completes when the calls that hold a lease now have released it. */
+  CompletableFuture<?> idle() {
+    return CompletableFuture.allOf(
+        running.stream().map(call -> call.ended).toArray(CompletableFuture<?>[]::new));
+  }
+
+  @Override
+  public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+    Object target = Objects.requireNonNull(invocation.getThis(), "target");
+    LeasedMethod method =
+        find(invocation.getMethod(), AopUtils.getTargetClass(target)).orElseThrow();
+    String name = method.name(target, invocation.getArguments());
+    if (method.suspending || method.publisher != null) {
+      return LeasedPublishers.invoke(
+          method,
+          name,
+          () -> lock.obtain().tryAcquireAsync(name, method.options),
+          lease -> begin(method, lease, invocation));
+    }
+    if (method.returnsStage()) {
+      return invokeAsync(method, name, invocation);
+    }
+    Optional<Lease> lease = lock.obtain().tryAcquire(name, method.options);
+    if (lease.isPresent()) {
+      return begin(method, lease.get(), invocation).run();
+    }
+    method.onHeld(name);
+    if (method.returned == Future.class) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return method.returned == Optional.class ? Optional.empty() : null;
+  }
+
+  private CompletableFuture<?> invokeAsync(
+      LeasedMethod method, String name, MethodInvocation invocation) {
+    CompletableFuture<Optional<Lease>> acquiring =
+        lock.obtain().tryAcquireAsync(name, method.options);
+    // The copy keeps a caller's cancel from skipping the step that releases a granted lease.
+    CompletableFuture<?> result =
+        acquiring
+            .thenCompose(
+                lease -> {
+                  if (lease.isPresent()) {
+                    return begin(method, lease.get(), invocation).runAsync();
+                  }
+                  method.onHeld(name);
+                  return CompletableFuture.<@Nullable Object>completedFuture(null);
+                })
+            .copy();
+    var unused = result.whenComplete((value, error) -> acquiring.cancel(false));
+    return result;
+  }
+
+  private LeasedCall begin(LeasedMethod method, Lease lease, MethodInvocation invocation) {
+    LeasedCall call =
+        new LeasedCall(
+            method,
+            lease,
+            invocation instanceof ProxyMethodInvocation proxied
+                ? proxied.invocableClone()
+                : invocation);
+    running.add(call);
+    var unused = call.ended.thenRun(() -> running.remove(call));
+    return call;
+  }
+}

@@ -1,0 +1,111 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.spring.boot.Leased;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ConcurrentReferenceHashMap;
+import org.springframework.util.ReflectionUtils;
+
+/** Rejects beans with a {@link Leased} method that would run without its lease. */
+@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+public final class LeasedProxyCheck implements BeanPostProcessor, SmartInitializingSingleton {
+  private final ConfigurableListableBeanFactory beans;
+
+  /** Beans that post-processors needed, possibly before proxies could be created. */
+  private final List<String> early;
+
+  private final Map<Class<?>, List<Method>> leased = new ConcurrentReferenceHashMap<>();
+
+  LeasedProxyCheck(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+    this.early =
+        Arrays.stream(beans.getSingletonNames())
+            .filter(name -> beans.getDependentBeans(name).length > 0)
+            .toList();
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (interceptor(bean) != null) {
+      check(bean);
+    }
+    return bean;
+  }
+
+  /** Finds what post-processing misses: early beans, and proxies in dependency cycles. */
+  @Override
+  public void afterSingletonsInstantiated() {
+    for (String name : beans.getSingletonNames()) {
+      Object bean = beans.getSingleton(name);
+      if (bean != null && (interceptor(bean) != null || early.contains(name))) {
+        check(bean);
+      }
+    }
+  }
+
+  private void check(Object bean) {
+    Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+    for (Method method : leased.computeIfAbsent(type, LeasedProxyCheck::leasedMethods)) {
+      int modifiers = method.getModifiers();
+      if (Modifier.isPrivate(modifiers)
+          || Modifier.isStatic(modifiers)
+          || (Modifier.isFinal(modifiers) && !AopUtils.isJdkDynamicProxy(bean))) {
+        throw new IllegalStateException(
+            LeasedMethod.describe(method)
+                + "a proxy cannot intercept a private, static or final method; make it public and"
+                + " overridable (open, in Kotlin)");
+      }
+      LeasedMethods interceptor = interceptor(bean);
+      if (interceptor == null) {
+        throw new IllegalStateException(
+            LeasedMethod.describe(method)
+                + "the bean was created too early to be proxied; inject it lazily into post-processors");
+      }
+      // Spring stops matching at a bean's first leased method; this validates the others.
+      var unused = interceptor.matches(method, type);
+    }
+  }
+
+  private static List<Method> leasedMethods(Class<?> type) {
+    return AnnotationUtils.isCandidateClass(type, Leased.class)
+        ? List.of(
+            ReflectionUtils.getUniqueDeclaredMethods(
+                ClassUtils.getUserClass(type),
+                ReflectionUtils.USER_DECLARED_METHODS.and(
+                    method -> AnnotatedElementUtils.hasAnnotation(method, Leased.class))))
+        : List.of();
+  }
+
+  static @Nullable LeasedMethods interceptor(@Nullable Object bean) {
+    for (Object layer = bean;
+        layer instanceof Advised proxy;
+        layer = AopProxyUtils.getSingletonTarget(layer)) {
+      for (Advisor advisor : proxy.getAdvisors()) {
+        if (advisor.getAdvice() instanceof LeasedMethods methods) {
+          return methods;
+        }
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,151 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.LeaseLock;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanNameAware;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.env.Environment;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
+
+/**
+ * Keeps locks open while jobs finish. Spring destroys dependents first, so the order becomes:
+ * executors and leased beans, then this bean, which waits for remaining calls, then the locks.
+ */
+@Lazy(false)
+@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+public final class LeasedShutdown
+    implements ApplicationListener<ContextClosedEvent>,
+        BeanNameAware,
+        SmartLifecycle,
+        DisposableBean {
+  private final ConfigurableListableBeanFactory beans;
+  private final Duration timeout;
+  private String self = "";
+  private @Nullable LeasedMethods methods;
+
+  LeasedShutdown(ConfigurableListableBeanFactory beans, Environment environment) {
+    this.beans = beans;
+    this.timeout =
+        Binder.get(environment)
+            .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
+            .orElseGet(() -> Duration.ofSeconds(30));
+  }
+
+  @Override
+  public void setBeanName(String name) {
+    self = name;
+  }
+
+  @Override
+  public void onApplicationEvent(ContextClosedEvent event) {
+    List<String> names = Arrays.asList(beans.getSingletonNames());
+    Set<String> neededByLocks = new HashSet<>();
+    for (String name : names) {
+      if (beans.getSingleton(name) instanceof LeaseLock) {
+        beans.registerDependentBean(name, self);
+        addWithDependencies(name, neededByLocks);
+      }
+    }
+    if (neededByLocks.isEmpty()) {
+      return;
+    }
+    // Newest first, as Spring would destroy them, but executors before the beans that they call.
+    Collections.reverse(names);
+    names = names.stream().filter(name -> !neededByLocks.contains(name)).toList();
+    for (String name : names) {
+      Object bean = beans.getSingleton(name);
+      if (bean instanceof Executor
+          || bean instanceof TaskScheduler
+          || bean instanceof ExecutorConfigurationSupport) {
+        beans.registerDependentBean(self, name);
+      }
+    }
+    for (String name : names) {
+      LeasedMethods interceptor = LeasedProxyCheck.interceptor(beans.getSingleton(name));
+      if (interceptor != null) {
+        methods = interceptor;
+        beans.registerDependentBean(self, name);
+      }
+    }
+  }
+
+  private void addWithDependencies(String name, Set<String> found) {
+    if (found.add(name)) {
+      for (String dependency : beans.getDependenciesForBean(name)) {
+        addWithDependencies(dependency, found);
+      }
+    }
+  }
+
+  @Override
+  public void start() {}
+
+  @Override
+  public boolean isRunning() {
+    return methods != null;
+  }
+
+  /** Just before the connection factories, which stop in phase 0. */
+  @Override
+  public int getPhase() {
+    return 1;
+  }
+
+  /**
+   * Without Lettuce, locks use the factory's own connections, so calls must end before it stops.
+   */
+  @Override
+  public void stop() {
+    if (Beans.existing(beans, RedisConnectionFactory.class).stream()
+        .anyMatch(FactoryStores::isJedisOrRedisson)) {
+      awaitCalls();
+    }
+  }
+
+  @Override
+  public void destroy() {
+    awaitCalls();
+  }
+
+  private void awaitCalls() {
+    try {
+      if (methods != null) {
+        methods.idle().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      Logs.of(Leased.class)
+          .warn(
+              "@Leased methods are still running after " + timeout + "; their leases will expire");
+    }
+  }
+}

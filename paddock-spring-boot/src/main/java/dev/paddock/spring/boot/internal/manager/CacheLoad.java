@@ -1,0 +1,62 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.LoadContext;
+import dev.paddock.spring.boot.internal.load.UnstoredResult;
+import java.time.Duration;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One caller's load through a {@link SpringCache}. The engine gets a copy of the result, so the
+ * caller may change the original.
+ */
+final class CacheLoad {
+  private final ValueTypes types;
+  private final Function<@Nullable Object, @Nullable Duration> timeToLive;
+  private volatile @Nullable Object original;
+  private volatile @Nullable Object offered;
+
+  CacheLoad(ValueTypes types, Function<@Nullable Object, @Nullable Duration> timeToLive) {
+    this.types = types;
+    this.timeToLive = timeToLive;
+  }
+
+  /**
+   * Returns what the engine gets for a result. This object stands in for one that can't be copied.
+   */
+  @Nullable Object offer(@Nullable Object value, LoadContext<Object, Object> context) {
+    if (value instanceof UnstoredResult) {
+      context.skipCaching();
+      return value;
+    }
+    Duration ttl = timeToLive.apply(value);
+    if (ttl != null) {
+      context.timeToLive(ttl);
+    }
+    if (value == null) {
+      return null;
+    }
+    Object copy = types.snapshot(value);
+    if (copy == null) {
+      context.skipCaching();
+      copy = this;
+    }
+    original = value;
+    offered = copy;
+    return copy;
+  }
+
+  /** Whether the engine's answer is another caller's result that can't be shared. */
+  boolean isUnshareable(@Nullable Object answer) {
+    return answer instanceof CacheLoad && answer != this;
+  }
+
+  /** Returns the original if the engine's answer is this caller's own result, else null. */
+  @Nullable Object originalOf(@Nullable Object answer) {
+    return answer == offered ? original : null;
+  }
+}

@@ -1,0 +1,153 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CachePutOperation;
+import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+
+/**
+ * What the annotated methods of the application say about the caches: the types of values, which
+ * methods fill which cache, and which of them Spring does not let us protect. Thread-safe; filled
+ * while beans are made.
+ */
+public final class CacheMethods {
+  private final Map<String, ValueTypes> types = new ConcurrentHashMap<>();
+  private final Map<String, Set<String>> fillers = new ConcurrentHashMap<>();
+
+  public ValueTypes types(String cache) {
+    return types.computeIfAbsent(cache, ValueTypes::new);
+  }
+
+  /** Returns the names of the caches that methods use, or that have been asked for. */
+  Set<String> caches() {
+    return Set.copyOf(types.keySet());
+  }
+
+  /** Checks what is known of all caches so far. */
+  void check() {
+    types.values().forEach(ValueTypes::check);
+  }
+
+  /** Tells whether a method, {@code com.example.Posts.find}, is cacheable in this cache. */
+  boolean fills(String cache, String method) {
+    return fillers.getOrDefault(cache, Set.of()).contains(method);
+  }
+
+  /** Names the cacheable methods of a cache, for messages. */
+  String describeFillers(String cache) {
+    Set<String> names = new TreeSet<>(fillers.getOrDefault(cache, Set.of()));
+    return names.isEmpty() ? "its loaders" : String.join(", ", names);
+  }
+
+  /** Remembers a method. */
+  void add(Method method, Class<?> target, Collection<CacheOperation> operations) {
+    String name = ClassUtils.getUserClass(target).getName() + "." + method.getName();
+    for (CacheOperation operation : operations) {
+      boolean cacheable = operation instanceof CacheableOperation;
+      if (!cacheable && !(operation instanceof CachePutOperation)) {
+        continue;
+      }
+      for (String cache : operation.getCacheNames()) {
+        Type type = valueType(method, target);
+        if (type != null) {
+          types(cache).declare(type, name);
+        }
+        if (cacheable) {
+          fillers(cache).add(name);
+          // A transaction is named after the class that declares the annotation or is proxied.
+          fillers(cache).add(method.getDeclaringClass().getName() + "." + method.getName());
+        }
+      }
+    }
+  }
+
+  private Set<String> fillers(String cache) {
+    return fillers.computeIfAbsent(cache, c -> ConcurrentHashMap.newKeySet());
+  }
+
+  /**
+   * Returns the type of what Spring stores: what is inside futures, publishers and optionals, and
+   * what a suspend function of Kotlin returns.
+   */
+  public static @Nullable Type valueType(Method method, Class<?> target) {
+    Type declared =
+        GenericTypeResolver.resolveType(
+            KotlinDetector.isSuspendingFunction(method)
+                ? suspended(method)
+                : method.getGenericReturnType(),
+            target);
+    Class<?> raw = ResolvableType.forType(declared).toClass();
+    if (raw == void.class || raw == Void.class) {
+      return null;
+    }
+    if (CompletionStage.class.isAssignableFrom(raw)) {
+      declared = argument(declared, CompletionStage.class);
+    } else {
+      ReactiveAdapter adapter = adapter(raw);
+      if (adapter != null && adapter.isNoValue()) {
+        return null;
+      }
+      if (adapter != null) {
+        declared = argument(declared, raw);
+        if (adapter.isMultiValue()) {
+          return ResolvableType.forClassWithGenerics(List.class, ResolvableType.forType(declared))
+              .getType();
+        }
+      }
+    }
+    if (ResolvableType.forType(declared).toClass() == java.util.Optional.class) {
+      declared = argument(declared, java.util.Optional.class);
+    }
+    if (declared == Void.class) {
+      return null;
+    }
+    return declared instanceof Class<?> type && type.isPrimitive()
+        ? ClassUtils.resolvePrimitiveIfNecessary(type)
+        : declared;
+  }
+
+  /** To the JVM it returns an object; its last parameter is a {@code Continuation<? super T>}. */
+  private static Type suspended(Method method) {
+    Type[] parameters = method.getGenericParameterTypes();
+    Type result = argument(parameters[parameters.length - 1], Object.class);
+    return result instanceof WildcardType wildcard && wildcard.getLowerBounds().length == 1
+        ? wildcard.getLowerBounds()[0]
+        : result;
+  }
+
+  private static @Nullable ReactiveAdapter adapter(Class<?> raw) {
+    return ReactiveAdapterRegistry.getSharedInstance().hasAdapters()
+        ? ReactiveAdapterRegistry.getSharedInstance().getAdapter(raw)
+        : null;
+  }
+
+  private static Type argument(Type type, Class<?> as) {
+    if (type instanceof ParameterizedType parameterized
+        && parameterized.getActualTypeArguments().length == 1) {
+      return parameterized.getActualTypeArguments()[0];
+    }
+    ResolvableType found = ResolvableType.forType(type).as(as).getGeneric(0);
+    return found.equals(ResolvableType.NONE) ? Object.class : found.getType();
+  }
+}

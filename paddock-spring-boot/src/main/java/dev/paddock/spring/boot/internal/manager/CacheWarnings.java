@@ -1,0 +1,33 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.spring.boot.internal.Logs;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.commons.logging.Log;
+
+/** Logs each distinct warning about one cache once. Thread-safe. */
+final class CacheWarnings {
+  static final String ADOPT =
+      "Set spring.cache.type=redis to let Paddock adopt Spring's RedisCacheManager, which keeps"
+          + " its serializer and behavior";
+
+  private static final int MAX_SUBJECTS = 100;
+  private static final Log log = Logs.named("PaddockCacheManager");
+
+  private final String cache;
+  private final Set<Object> subjects = ConcurrentHashMap.newKeySet();
+
+  CacheWarnings(String cache) {
+    this.cache = cache;
+  }
+
+  void once(Object subject, String message) {
+    if (subjects.size() < MAX_SUBJECTS && subjects.add(subject)) {
+      log.warn("cache \"" + cache + "\": " + message);
+    }
+  }
+}

@@ -1,0 +1,64 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import java.util.List;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.util.ClassUtils;
+
+/** Chooses between Jackson 2 and Jackson 3. */
+public final class JsonCodecs {
+  /** What each needs. An image without reflection on these would find none. */
+  public static final List<String> CLASSES_3 =
+      List.of("dev.paddock.jackson.JacksonCodec", "tools.jackson.databind.json.JsonMapper");
+
+  public static final List<String> CLASSES_2 =
+      List.of("dev.paddock.jackson2.Jackson2Codec", "com.fasterxml.jackson.databind.ObjectMapper");
+
+  private static final boolean JACKSON_3 = arePresent(CLASSES_3);
+  private static final boolean JACKSON_2 = arePresent(CLASSES_2);
+
+  private JsonCodecs() {}
+
+  private static boolean arePresent(List<String> names) {
+    for (String name : names) {
+      if (!ClassUtils.isPresent(name, JsonCodecs.class.getClassLoader())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  public static ValueCodecs choose(PaddockProperties.Json wanted) {
+    boolean older = String.valueOf(SpringBootVersion.getVersion()).startsWith("3.");
+    boolean use2 =
+        wanted == PaddockProperties.Json.JACKSON2
+            || (wanted == PaddockProperties.Json.AUTO && JACKSON_2 && (older || !JACKSON_3));
+    if (use2 ? !JACKSON_2 : !JACKSON_3) {
+      throw new InvalidPropertyException(
+          "paddock.json",
+          wanted,
+          new IllegalStateException(
+              "add paddock-jackson (Jackson 3) or paddock-jackson2 (Jackson 2), or define a bean"
+                  + " of type ValueCodecs"));
+    }
+    try {
+      ValueCodecs codecs = use2 ? new Jackson2Codecs() : new Jackson3Codecs();
+      var unused = codecs.codecOf(String.class);
+      return codecs;
+    } catch (LinkageError e) {
+      throw new InvalidPropertyException(
+          "paddock.json",
+          wanted,
+          new IllegalStateException(
+              "the parts of Jackson on the class path do not fit together; Jackson 3 needs a newer"
+                  + " jackson-annotations than Spring Boot 3.5 brings",
+              e));
+    }
+  }
+}

@@ -1,0 +1,239 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheBuilder;
+import dev.paddock.Paddock;
+import dev.paddock.spring.boot.PaddockCacheCustomizer;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.OutboxRecorder;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.context.ApplicationContext;
+
+/** Creates the caches of Paddock's own manager from their properties, when they are first used. */
+public final class ManagedCaches implements CacheManager, NativeCaching {
+  private static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
+  private static final Duration DEFAULT_MAX_LOAD_TIME = Duration.ofSeconds(30);
+  private static final Duration TAG_LAG = Duration.ofSeconds(1);
+
+  private final Paddock paddock;
+  private final PaddockProperties properties;
+  private final CacheMethods methods;
+  private final ValueCodecs codecs;
+  private final List<PaddockCacheCustomizer> customizers;
+  private final Supplier<CacheErrorHandler> errors;
+  private final ClassLoader loader;
+  private final Map<String, Cache> caches = new ConcurrentHashMap<>();
+  private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
+  private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
+  private volatile List<String> packages = List.of();
+
+  public ManagedCaches(
+      Paddock paddock,
+      PaddockProperties properties,
+      CacheMethods methods,
+      ValueCodecs codecs,
+      List<PaddockCacheCustomizer> customizers,
+      Supplier<CacheErrorHandler> errors,
+      ClassLoader loader) {
+    this.paddock = paddock;
+    this.properties = properties;
+    this.methods = methods;
+    this.codecs = codecs;
+    this.customizers = List.copyOf(customizers);
+    this.errors = errors;
+    this.loader = loader;
+  }
+
+  public void start(ApplicationContext context) {
+    springSettings = RedisCacheSettings.of(context);
+    BeanFactory beans = context.getAutowireCapableBeanFactory();
+    if (AutoConfigurationPackages.has(beans)) {
+      packages = AutoConfigurationPackages.get(beans);
+    }
+    for (String name : properties.getCaches().keySet()) {
+      open(name);
+    }
+  }
+
+  @Override
+  public Cache getCache(String name) {
+    return open(name);
+  }
+
+  public Paddock paddock() {
+    return paddock;
+  }
+
+  public void recordIn(OutboxRecorder recorder) {
+    outbox = recorder;
+  }
+
+  private Cache open(String name) {
+    Cache found = caches.get(name);
+    return found != null ? found : caches.computeIfAbsent(name, this::make);
+  }
+
+  private Cache make(String name) {
+    PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
+    PaddockProperties.CacheSettings defaults = properties.getDefaults();
+    ValueTypes types = methods.types(name);
+    if (own != null) {
+      declareTypes(name, own, types);
+    }
+    types.open(codecs, schemaVersion(name, own, defaults), loader, packages);
+    CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
+    CacheOptions.apply(name, properties, builder);
+    customizers.forEach(each -> each.customize(name, builder));
+    RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
+    boolean computedTtl = applySpringSettings(spring, builder);
+    PrefixedKeys keys = new PrefixedKeys(spring);
+    boolean standardKeys = unlessSet(() -> builder.keyFormat(keys));
+    // Spring's caches can always be cleared.
+    unlessSet(() -> builder.tagLag(TAG_LAG));
+    unlessSet(() -> builder.coolDown(Duration.ZERO));
+    boolean background =
+        setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
+    unlessSet(() -> builder.refreshOnCaller(!background));
+    boolean waitsForLoad =
+        unlessSet(
+            () ->
+                builder.maxWait(
+                    setting(
+                        name,
+                        PaddockProperties.CacheSettings::getMaxLoadTime,
+                        DEFAULT_MAX_LOAD_TIME)));
+    dev.paddock.Cache<Object, Object> cache;
+    try {
+      cache = builder.build();
+    } catch (IllegalStateException e) {
+      throw new InvalidPropertyException("paddock.caches." + name, e);
+    }
+    if (!standardKeys && spring.computesPrefix()) {
+      cache.setEnabled(false);
+      new CacheWarnings(name)
+          .once(
+              keys,
+              "caching is off, because a custom keyFormat can't be combined with a computed"
+                  + " prefix. Move the prefix into the key format, or remove the key format");
+    }
+    // A loader set on the builder runs without call options, so its values could not be tagged.
+    boolean tagged =
+        standardKeys
+            && spring.computesPrefix()
+            && cache.configuration().loader() == null
+            && cache.configuration().bulkLoader() == null;
+    if (tagged) {
+      cache = PrefixTagging.around(cache, keys);
+    }
+    SpringCache.Policy policy =
+        new SpringCache.Policy(
+            waitsForLoad
+                ? cache.options().maxWait(cache.configuration().maxLoadTime())
+                : cache.options(),
+            standardKeys ? keys::bind : key -> key,
+            tagged ? keys::currentTag : () -> null,
+            computedTtl ? spring : null,
+            setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
+            row -> outbox.record(row));
+    return new SpringCache(
+        name, cache, types, policy, new TransactionalReads(name, methods), errors);
+  }
+
+  /** Fills the options that are still unset. Returns whether Spring's TTL function applies. */
+  private static boolean applySpringSettings(
+      RedisCacheSettings spring, CacheBuilder<Object, Object> builder) {
+    unlessSet(() -> builder.keyPrefix(spring.fixedPrefix()));
+    if (!spring.configuration().getAllowCacheNullValues()) {
+      unlessSet(() -> builder.negativeTimeToLive(Duration.ZERO));
+    }
+    Duration ttl = spring.computesTimeToLive() ? DEFAULT_TTL : spring.timeToLive("", null);
+    if (ttl == null || !unlessSet(() -> builder.timeToLive(ttl))) {
+      return false;
+    }
+    unlessSet(() -> builder.jitter(0));
+    return spring.computesTimeToLive();
+  }
+
+  private <T> T setting(
+      String name, Function<PaddockProperties.CacheSettings, @Nullable T> getter, T otherwise) {
+    return CacheOptions.<T>get(name, properties, getter).orElse(otherwise);
+  }
+
+  private void declareTypes(
+      String name, PaddockProperties.NamedCacheSettings own, ValueTypes types) {
+    for (int i = 0; i < own.getTypes().size(); i++) {
+      String property = "paddock.caches." + name + ".types[" + i + "]";
+      String text = own.getTypes().get(i);
+      try {
+        Type type = TypeNames.parse(text, loader);
+        if (!TypeNames.isClosed(type)) {
+          throw new IllegalArgumentException("it must name a type that says what is stored");
+        }
+        types.declare(type, property);
+      } catch (IllegalArgumentException e) {
+        throw new InvalidPropertyException(property, text, e);
+      }
+    }
+  }
+
+  private static int schemaVersion(
+      String name,
+      PaddockProperties.@Nullable NamedCacheSettings own,
+      PaddockProperties.CacheSettings defaults) {
+    Integer version = own == null ? null : own.getSchemaVersion();
+    String property = "paddock.caches." + name + ".schema-version";
+    if (version == null) {
+      version = defaults.getSchemaVersion();
+      property = "paddock.defaults.schema-version";
+    }
+    if (version == null) {
+      return 0;
+    }
+    if (version < 0 || version > 999_999_999) {
+      throw new InvalidPropertyException(
+          property,
+          version,
+          new IllegalArgumentException("schemaVersion must be between 0 and 999999999"));
+    }
+    return version;
+  }
+
+  @Override
+  public Collection<String> getCacheNames() {
+    return new TreeSet<>(caches.keySet());
+  }
+
+  /** Sets an option for which there is no property, or none was given; a customizer's counts. */
+  private static boolean unlessSet(Runnable setter) {
+    try {
+      setter.run();
+      return true;
+    } catch (IllegalStateException e) {
+      // Set already: options can be set once, and there is no asking.
+      return false;
+    }
+  }
+}

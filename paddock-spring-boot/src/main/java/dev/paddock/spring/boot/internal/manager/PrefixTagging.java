@@ -1,0 +1,70 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.Cache;
+import dev.paddock.CallOptions;
+import dev.paddock.Loader;
+import dev.paddock.internal.claim.Coordinator;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tags every value with its computed prefix, so that one tenant can be cleared without the others.
+ * It wraps the engine's cache, because applications also write through {@code getNativeCache()}.
+ */
+@SuppressWarnings("unchecked") // keys and values of Spring's caches are plain objects
+final class PrefixTagging implements InvocationHandler {
+  private final Cache<Object, Object> target;
+  private final PrefixedKeys keys;
+
+  private PrefixTagging(Cache<Object, Object> target, PrefixedKeys keys) {
+    this.target = target;
+    this.keys = keys;
+  }
+
+  static Cache<Object, Object> around(Cache<Object, Object> target, PrefixedKeys keys) {
+    return (Cache<Object, Object>)
+        Proxy.newProxyInstance(
+            Cache.class.getClassLoader(),
+            new Class<?>[] {Cache.class, Coordinator.Source.class},
+            new PrefixTagging(target, keys));
+  }
+
+  @Override
+  public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments)
+      throws Throwable {
+    Object[] args = arguments == null ? new Object[0] : arguments;
+    int last = args.length - 1;
+    if (method.getName().equals("equals")) {
+      return proxy == args[0];
+    } else if (last > 0 && args[last] instanceof CallOptions<?, ?> options) {
+      args[last] = tagged(args[0], (CallOptions<Object, Object>) options);
+    } else if (method.getName().equals("refresh") && args.length == 2) {
+      return target.refresh(
+          args[0], (Loader<Object, Object>) args[1], tagged(args[0], target.options()));
+    } else if (method.isDefault()) {
+      // Leads to the overload that takes options.
+      return InvocationHandler.invokeDefault(proxy, method, args);
+    }
+    try {
+      return method.invoke(target, args);
+    } catch (InvocationTargetException e) {
+      throw e.getTargetException();
+    }
+  }
+
+  private CallOptions<Object, Object> tagged(Object key, CallOptions<Object, Object> options) {
+    String tag = keys.tagOf(key);
+    return tag == null
+        ? options
+        : options.tags(
+            Stream.concat(options.tags().stream(), Stream.of(tag)).toArray(String[]::new));
+  }
+}

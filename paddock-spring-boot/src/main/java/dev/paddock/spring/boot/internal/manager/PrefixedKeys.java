@@ -1,0 +1,97 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.KeyFormat;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.core.convert.ConversionService;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.util.DigestUtils;
+
+/** Adds the application's computed prefix and key converters to {@link SpringKeys}. */
+final class PrefixedKeys implements KeyFormat<Object> {
+  private static final ConversionService STANDARD =
+      RedisCacheConfiguration.defaultCacheConfig().getConversionService();
+
+  private final RedisCacheSettings settings;
+  private final CacheWarnings warnings;
+
+  private record Bound(@Nullable String prefix, Object key) {}
+
+  PrefixedKeys(RedisCacheSettings settings) {
+    this.settings = settings;
+    this.warnings = new CacheWarnings(settings.cache());
+  }
+
+  /**
+   * Captures the calling thread's prefix, so that the key can be used later or on another thread.
+   */
+  Object bind(Object key) {
+    return settings.computesPrefix() ? new Bound(settings.computedPrefix(), key) : key;
+  }
+
+  /** Returns the tag of the calling thread's prefix, or null if it has none. */
+  @Nullable String currentTag() {
+    return tag(settings.computedPrefix());
+  }
+
+  @Nullable String tagOf(Object key) {
+    return key instanceof Bound bound ? tag(bound.prefix) : currentTag();
+  }
+
+  /** A prefix may be longer than a tag can be. A collision only clears too much. */
+  private static @Nullable String tag(@Nullable String prefix) {
+    return prefix == null ? null : "prefix:" + DigestUtils.md5DigestAsHex(prefix.getBytes(UTF_8));
+  }
+
+  @Override
+  public byte[] format(Object key) {
+    if (key instanceof Bound bound) {
+      return format(bound.prefix, bound.key);
+    }
+    // The actuator passes keys as they are stored.
+    return format(key instanceof byte[] ? null : settings.computedPrefix(), key);
+  }
+
+  private byte[] format(@Nullable String prefix, Object key) {
+    byte[] text = text(key);
+    if (prefix == null) {
+      return text;
+    }
+    byte[] head = SpringKeys.INSTANCE.format(new SimpleKey(prefix));
+    return ByteBuffer.allocate(head.length + text.length).put(head).put(text).array();
+  }
+
+  private byte[] text(Object key) {
+    try {
+      return SpringKeys.INSTANCE.format(converted(key));
+    } catch (IllegalArgumentException e) {
+      if (!(key instanceof SimpleKey)) {
+        throw e;
+      }
+      // RedisCacheManager accepts any object among several arguments, so the call must not fail.
+      warnings.once(SimpleKey.class, "every call is a miss, because " + e.getMessage());
+      return SpringKeys.INSTANCE.format(UUID.randomUUID());
+    }
+  }
+
+  private Object converted(Object key) {
+    Class<?> type = key.getClass();
+    // JDK types and records have a format of their own, under which values are already stored.
+    if (type.getClassLoader() == null || key instanceof SimpleKey || key instanceof Record) {
+      return key;
+    }
+    ConversionService service = settings.configuration().getConversionService();
+    return service.canConvert(type, String.class) && !STANDARD.canConvert(type, String.class)
+        ? requireNonNull(service.convert(key, String.class))
+        : key;
+  }
+}

@@ -1,0 +1,113 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.data.redis.cache.CacheKeyPrefix;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheManager.RedisCacheManagerBuilder;
+import org.springframework.data.redis.cache.RedisCacheWriter.TtlFunction;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** The prefix, TTL and null handling that Spring Boot's RedisCacheManager would give one cache. */
+record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
+  private static final List<String> BUILDER_CUSTOMIZERS =
+      List.of(
+          "org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCustomizer",
+          "org.springframework.boot.autoconfigure.cache.RedisCacheManagerBuilderCustomizer");
+  private static final Duration MIN_TTL = Duration.ofMillis(1);
+  private static final Duration MAX_TTL = Duration.ofDays(3650);
+
+  /** Reads the settings of all caches. As in Spring Boot, a bean replaces the properties. */
+  static Function<String, RedisCacheSettings> of(ApplicationContext context) {
+    RedisCacheManagerBuilder builder =
+        RedisCacheManager.builder()
+            .cacheDefaults(
+                context
+                    .getBeanProvider(RedisCacheConfiguration.class)
+                    .getIfUnique(() -> fromProperties(Binder.get(context.getEnvironment()))));
+    for (String name : BUILDER_CUSTOMIZERS) {
+      if (ClassUtils.isPresent(name, context.getClassLoader())) {
+        Class<?> type = ClassUtils.resolveClassName(name, context.getClassLoader());
+        Method customize = ClassUtils.getMethod(type, "customize", RedisCacheManagerBuilder.class);
+        context
+            .getBeanProvider(type)
+            .orderedStream()
+            .forEach(each -> ReflectionUtils.invokeMethod(customize, each, builder));
+      }
+    }
+    return cache ->
+        new RedisCacheSettings(
+            cache, builder.getCacheConfigurationFor(cache).orElseGet(builder::cacheDefaults));
+  }
+
+  private static RedisCacheConfiguration fromProperties(Binder binder) {
+    RedisCacheConfiguration result =
+        RedisCacheConfiguration.defaultCacheConfig()
+            .entryTtl(property(binder, "time-to-live", Duration.class, Duration.ZERO))
+            .prefixCacheNameWith(property(binder, "key-prefix", String.class, ""));
+    if (!property(binder, "use-key-prefix", Boolean.class, true)) {
+      result = result.disableKeyPrefix();
+    }
+    return property(binder, "cache-null-values", Boolean.class, true)
+        ? result
+        : result.disableCachingNullValues();
+  }
+
+  private static <T> T property(Binder binder, String name, Class<T> type, T otherwise) {
+    return binder.bind("spring.cache.redis." + name, type).orElseGet(() -> otherwise);
+  }
+
+  /** Whether the prefix comes from the application's own function, so may differ by call. */
+  boolean computesPrefix() {
+    return configuration.usePrefix()
+        && !configuration
+            .getKeyPrefix()
+            .getClass()
+            .getName()
+            .startsWith(CacheKeyPrefix.class.getName());
+  }
+
+  /** Returns the constant text before the cache name. */
+  String fixedPrefix() {
+    if (!configuration.usePrefix() || computesPrefix()) {
+      return "";
+    }
+    String prefix = configuration.getKeyPrefixFor("");
+    return prefix.substring(0, prefix.length() - "::".length());
+  }
+
+  /** Returns the calling thread's prefix, or null if it says no more than the cache name does. */
+  @Nullable String computedPrefix() {
+    if (!computesPrefix()) {
+      return null;
+    }
+    String prefix = configuration.getKeyPrefixFor(cache);
+    return prefix.equals(cache + ":") || prefix.equals(cache + "::") ? null : prefix;
+  }
+
+  /** Whether the TTL comes from the application's own function, so may differ by entry. */
+  boolean computesTimeToLive() {
+    return configuration.getTtlFunction().getClass() != TtlFunction.persistent().getClass();
+  }
+
+  /** Returns the TTL of an entry, or null if Spring would set none. */
+  @Nullable Duration timeToLive(Object key, @Nullable Object value) {
+    Duration ttl = configuration.getTtlFunction().getTimeToLive(key, value);
+    if (ttl == null || ttl.isZero() || ttl.isNegative()) {
+      return null;
+    }
+    return ttl.compareTo(MAX_TTL) > 0 ? MAX_TTL : Collections.max(List.of(ttl, MIN_TTL));
+  }
+}

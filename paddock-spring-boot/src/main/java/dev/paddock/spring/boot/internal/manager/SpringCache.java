@@ -1,0 +1,598 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.AsyncLoader;
+import dev.paddock.CallOptions;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadFailedException;
+import dev.paddock.Lookup;
+import dev.paddock.Otherwise;
+import dev.paddock.RecursiveLoadException;
+import dev.paddock.StoreException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.spring.boot.internal.CacheTransaction;
+import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.WriteIntent;
+import dev.paddock.spring.boot.internal.load.Permits;
+import dev.paddock.spring.boot.internal.load.UnstoredResult;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.Cache.ValueRetrievalException;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
+import org.springframework.cache.support.NullValue;
+import org.springframework.cache.support.SimpleValueWrapper;
+
+/**
+ * Spring's view of one cache.
+ *
+ * <p>A failed load, and a load that did not come in time, are a {@link ValueRetrievalException}:
+ * the only exception that a lenient {@link CacheErrorHandler} does not turn into a call of the
+ * method, by each caller for itself. Redis being gone is no failure of a read.
+ */
+public final class SpringCache implements Cache, NativeCaching {
+  private final String name;
+  private final dev.paddock.Cache<Object, Object> cache;
+  private final ValueTypes types;
+  private final Policy policy;
+  private final TransactionalReads reads;
+  private final Supplier<CacheErrorHandler> errors;
+
+  /**
+   * How calls reach the engine.
+   *
+   * @param options the options of every call
+   * @param keys binds a key to the calling thread's prefix
+   * @param prefixTag the tag of the calling thread's prefix; null if clearing covers all values
+   * @param ttlFunction the source of each entry's TTL, if that is computed
+   * @param transactionAware whether changes wait for the commit
+   * @param outbox records changes in the caller's transaction
+   */
+  record Policy(
+      CallOptions<Object, Object> options,
+      UnaryOperator<Object> keys,
+      Supplier<@Nullable String> prefixTag,
+      @Nullable RedisCacheSettings ttlFunction,
+      boolean transactionAware,
+      OutboxRecorder outbox) {}
+
+  SpringCache(
+      String name,
+      dev.paddock.Cache<Object, Object> cache,
+      ValueTypes types,
+      Policy policy,
+      TransactionalReads reads,
+      Supplier<CacheErrorHandler> errors) {
+    this.name = name;
+    this.cache = cache;
+    this.types = types;
+    this.policy = policy;
+    this.reads = reads;
+    this.errors = errors;
+  }
+
+  /** Returns a view of this cache whose callers wait no longer than the given time. */
+  SpringCache waitingAtMost(Duration maxWait) {
+    return new SpringCache(
+        name,
+        cache,
+        types,
+        new Policy(
+            policy.options.maxWait(maxWait).otherwise(Otherwise.fail()),
+            policy.keys,
+            policy.prefixTag,
+            policy.ttlFunction,
+            policy.transactionAware,
+            policy.outbox),
+        reads,
+        errors);
+  }
+
+  @Override
+  public String getName() {
+    return name;
+  }
+
+  @Override
+  public Object getNativeCache() {
+    return cache;
+  }
+
+  @Override
+  public @Nullable ValueWrapper get(Object key) {
+    Object bound = bind(key);
+    return isTouched(bound) ? null : look(bound);
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // checked by hand
+  public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
+    if (type != null) {
+      types.expect(type);
+    }
+    ValueWrapper found = get(key);
+    Object value = found == null ? null : found.get();
+    if (value != null && type != null && !type.isInstance(value)) {
+      throw new IllegalStateException(
+          "cache \""
+              + getName()
+              + "\" holds a value of "
+              + value.getClass().getName()
+              + " for this key, not of "
+              + type.getName());
+    }
+    return (T) value;
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // the caller knows what its loader returns
+  public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
+    OutboxDeliveries.await();
+    if (!mayStore()) {
+      ValueWrapper found = get(key);
+      if (found != null) {
+        return (T) found.get();
+      }
+      reads.warnNotStored();
+      return loadAlone(key, valueLoader);
+    }
+    CacheLoad load = newLoad(key);
+    try {
+      Object answer =
+          cache.get(
+              bind(key), (k, context) -> load.offer(call(valueLoader), context), policy.options);
+      if (answer instanceof UnstoredResult vetoed) {
+        throw new ValueRetrievalException(key, valueLoader, vetoed);
+      }
+      return load.isUnshareable(answer) ? loadAlone(key, valueLoader) : (T) result(load, answer);
+    } catch (RecursiveLoadException e) {
+      return loadAlone(key, valueLoader);
+    } catch (LoadFailedException e) {
+      throw new ValueRetrievalException(key, valueLoader, causeOf(e));
+    } catch (FillTimeoutException | TooManyLoadsException e) {
+      throw new ValueRetrievalException(key, valueLoader, e);
+    }
+  }
+
+  private static @Nullable Object call(Callable<?> valueLoader) throws Exception {
+    try {
+      return withoutNullMarker(valueLoader.call());
+    } catch (UnstoredResult vetoed) {
+      return vetoed;
+    }
+  }
+
+  private static @Nullable Object withoutNullMarker(@Nullable Object value) {
+    return value instanceof NullValue ? null : value;
+  }
+
+  Object bind(Object key) {
+    return policy.keys.apply(key);
+  }
+
+  private boolean mayStore() {
+    return !policy.transactionAware || reads.mayBeStored();
+  }
+
+  private CacheLoad newLoad(Object key) {
+    return new CacheLoad(types, value -> timeToLive(key, value));
+  }
+
+  /** Returns the computed TTL of an entry, or null if the cache's TTL applies. */
+  private @Nullable Duration timeToLive(Object key, @Nullable Object value) {
+    Duration ttl = policy.ttlFunction == null ? null : policy.ttlFunction.timeToLive(key, value);
+    return value == null
+            && ttl != null
+            && ttl.compareTo(cache.configuration().negativeTimeToLive()) > 0
+        ? null
+        : ttl;
+  }
+
+  private @Nullable Object result(CacheLoad load, @Nullable Object answer) {
+    Object original = load.originalOf(answer);
+    return original != null ? original : isolated(answer);
+  }
+
+  /** Copies what other callers may get too: the result of a load, or a near cache entry. */
+  private @Nullable Object isolated(@Nullable Object value) {
+    return value != null && (cache.configuration().nearMaximum() > 0 || types.isSnapshot(value))
+        ? types.copy(value)
+        : value;
+  }
+
+  /** Encodes a value without storing it. Returns null if it would not be restored exactly. */
+  byte @Nullable [] snapshot(Object value) {
+    try {
+      return types.encodeExactly(value);
+    } catch (RuntimeException | LinkageError e) {
+      return null;
+    }
+  }
+
+  Object restore(byte[] snapshot) {
+    return types.decode(snapshot);
+  }
+
+  private <T> @Nullable T loadAlone(Object key, Callable<T> valueLoader) {
+    try {
+      return Permits.<@Nullable T>call(cache, () -> callLoader(key, valueLoader));
+    } catch (FillTimeoutException | TooManyLoadsException e) {
+      throw new ValueRetrievalException(key, valueLoader, e);
+    }
+  }
+
+  private static <T> @Nullable T callLoader(Object key, Callable<T> valueLoader) {
+    try {
+      return valueLoader.call();
+    } catch (Exception e) {
+      throw new ValueRetrievalException(key, valueLoader, e);
+    }
+  }
+
+  /** What the loader threw, here or for another caller; else why there is no value. */
+  private static Throwable causeOf(LoadFailedException e) {
+    Throwable cause = e.getCause();
+    while (cause instanceof CompletionException && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause == null ? e : cause;
+  }
+
+  /**
+   * Returns what is fresh. Who looks has no loader for us, so a stale value would never be
+   * refreshed.
+   */
+  private @Nullable ValueWrapper look(Object key) {
+    OutboxDeliveries.await();
+    try {
+      return wrapped(cache.lookup(key));
+    } catch (StoreException e) {
+      return null;
+    }
+  }
+
+  private @Nullable ValueWrapper wrapped(Lookup<Object> found) {
+    return found.isMissing() || found.stale()
+        ? null
+        : new SimpleValueWrapper(isolated(found.value()));
+  }
+
+  @Override
+  public @Nullable CompletableFuture<?> retrieve(Object key) {
+    Object bound = bind(key);
+    return isTouched(bound) ? null : lookAsync(bound);
+  }
+
+  private CompletableFuture<@Nullable ValueWrapper> lookAsync(Object bound) {
+    OutboxDeliveries.await();
+    return cache
+        .lookupAsync(bound)
+        .handle(
+            (found, failure) -> {
+              if (failure == null) {
+                return wrapped(found);
+              }
+              if (unwrapped(failure) instanceof StoreException) {
+                return null;
+              }
+              throw new CompletionException(unwrapped(failure));
+            });
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // the caller knows what its loader returns
+  public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
+    var retriever = retriever(key);
+    Supplier<CompletableFuture<Object>> loader =
+        () -> (CompletableFuture<Object>) valueLoader.get();
+    CompletableFuture<?> subscribed = SubscriberContexts.subscribed();
+    return (CompletableFuture<T>)
+        (subscribed.isDone()
+            ? retriever.apply(loader)
+            : subscribed.thenCompose(context -> retriever.apply(loader)));
+  }
+
+  /** Captures the calling thread's prefix and transaction for reads that start later. */
+  Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retriever(Object key) {
+    Object bound = bind(key);
+    if (mayStore()) {
+      return valueLoader -> load(bound, newLoad(key), valueLoader);
+    }
+    // Read here, so that a miss runs the method on the thread of its transaction.
+    ValueWrapper found = get(key);
+    if (found != null) {
+      return valueLoader -> CompletableFuture.completedFuture(found.get());
+    }
+    reads.warnNotStored();
+    return valueLoader ->
+        CacheTransaction.isActive()
+            ? Permits.call(cache, () -> started(valueLoader))
+            : Permits.start(cache, () -> started(valueLoader));
+  }
+
+  private CompletableFuture<Object> load(
+      Object bound, CacheLoad load, Supplier<CompletableFuture<Object>> valueLoader) {
+    AsyncLoader<Object, Object> loader =
+        (k, context) ->
+            started(valueLoader)
+                .exceptionallyCompose(
+                    failure ->
+                        unwrapped(failure) instanceof UnstoredResult vetoed
+                            ? CompletableFuture.completedFuture(vetoed)
+                            : CompletableFuture.failedFuture(failure))
+                .thenApply(value -> load.offer(withoutNullMarker(value), context));
+    CompletableFuture<Object> result = new CompletableFuture<>();
+    try {
+      relay(
+          cache.getAsync(bound, loader, policy.options),
+          result,
+          answer -> {
+            if (answer instanceof UnstoredResult vetoed) {
+              result.completeExceptionally(vetoed);
+            } else if (load.isUnshareable(answer)) {
+              relay(Permits.start(cache, () -> started(valueLoader)), result, result::complete);
+            } else {
+              result.complete(result(load, answer));
+            }
+          });
+    } catch (RecursiveLoadException e) {
+      return started(valueLoader);
+    } catch (RuntimeException e) {
+      result.completeExceptionally(e);
+    }
+    return result;
+  }
+
+  /** Unlike a dependent stage, passes failures on unwrapped and passes cancellation back. */
+  private static void relay(
+      CompletableFuture<?> source,
+      CompletableFuture<Object> result,
+      Consumer<@Nullable Object> onValue) {
+    var unused =
+        source
+            .thenAccept(onValue)
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure != null) {
+                    Throwable cause = unwrapped(failure);
+                    result.completeExceptionally(
+                        cause instanceof LoadFailedException failed ? causeOf(failed) : cause);
+                  }
+                });
+    var unused2 =
+        result.whenComplete(
+            (value, failure) -> {
+              if (result.isCancelled()) {
+                source.cancel(false);
+              }
+            });
+  }
+
+  /** Spring wraps what a method throws, and unwraps it only where it is thrown at the call. */
+  private static <T> CompletableFuture<T> started(Supplier<CompletableFuture<T>> valueLoader) {
+    try {
+      return valueLoader.get();
+    } catch (ThrowableWrapper e) {
+      return CompletableFuture.failedFuture(e.getOriginal());
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static Throwable unwrapped(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+
+  @Override
+  public void put(Object key, @Nullable Object value) {
+    Object bound = bind(key);
+    Object plain = withoutNullMarker(value);
+    Duration ttl = timeToLive(key, plain);
+    if (WriteIntent.current() == WriteIntent.UPDATE) {
+      policy.outbox.record(rows -> rows.invalidate(cache, bound));
+    }
+    if (defers()) {
+      CacheTransaction.begin()
+          .afterCommit(
+              scope(),
+              identity(bound),
+              () -> {
+                try {
+                  store(bound, plain, ttl);
+                } catch (RuntimeException e) {
+                  errors.get().handleCachePutError(e, this, key, value);
+                }
+              });
+    } else {
+      store(bound, plain, ttl);
+    }
+  }
+
+  private void store(Object bound, @Nullable Object value, @Nullable Duration ttl) {
+    OutboxDeliveries.await();
+    Object copy = value == null ? null : types.snapshot(value);
+    if (value != null && copy == null) {
+      // The previous value must not outlive the put.
+      cache.invalidate(bound);
+    } else {
+      cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
+    }
+  }
+
+  /** At once also inside a transaction, as with Spring's other caches: its answer is the point. */
+  @Override
+  public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
+    OutboxDeliveries.await();
+    AtomicBoolean stored = new AtomicBoolean();
+    if (value != null) {
+      types.expect(value.getClass());
+    }
+    CacheLoad load = newLoad(key);
+    Object found =
+        cache.get(
+            bind(key),
+            (k, context) -> {
+              stored.set(true);
+              return load.offer(withoutNullMarker(value), context);
+            },
+            policy.options.alwaysFresh());
+    if (found instanceof UnstoredResult || load.isUnshareable(found)) {
+      // The load that this call waited for stored nothing.
+      return putIfAbsent(key, value);
+    }
+    return stored.get() ? null : new SimpleValueWrapper(isolated(found));
+  }
+
+  @Override
+  public void evict(Object key) {
+    if (onlyRecords(key)) {
+      return;
+    }
+    if (defers()) {
+      evictAfterCommit(key);
+    } else {
+      cache.invalidate(bind(key));
+    }
+  }
+
+  private void evictAfterCommit(Object key) {
+    Object bound = bind(key);
+    CacheTransaction.begin()
+        .afterCommit(
+            scope(),
+            identity(bound),
+            () -> {
+              try {
+                cache.invalidate(bound);
+              } catch (RuntimeException e) {
+                errors.get().handleCacheEvictError(e, this, key);
+              }
+            });
+  }
+
+  /** At once, and once more after the commit: others may load the old value until then. */
+  @Override
+  public boolean evictIfPresent(Object key) {
+    if (onlyRecords(key)) {
+      return false;
+    }
+    boolean present = look(bind(key)) != null;
+    if (defers()) {
+      evictAfterCommit(key);
+    }
+    cache.invalidate(bind(key));
+    return present;
+  }
+
+  @Override
+  public void clear() {
+    if (onlyRecords(null)) {
+      return;
+    }
+    if (defers()) {
+      clearAfterCommit();
+    } else {
+      clearNow(policy.prefixTag.get());
+    }
+  }
+
+  private void clearNow(@Nullable String prefixTag) {
+    if (prefixTag == null) {
+      cache.clear();
+    } else {
+      cache.invalidateTag(prefixTag);
+    }
+  }
+
+  /** Names the values that a clear on this thread covers. */
+  private String scope() {
+    return name + "\n" + policy.prefixTag.get();
+  }
+
+  private void clearAfterCommit() {
+    String tag = policy.prefixTag.get();
+    CacheTransaction.begin()
+        .afterCommit(
+            scope(),
+            null,
+            () -> {
+              try {
+                clearNow(tag);
+              } catch (RuntimeException e) {
+                errors.get().handleCacheClearError(e, this);
+              }
+            });
+  }
+
+  /** At once, and once more after the commit, as {@link #evictIfPresent}. */
+  @Override
+  public boolean invalidate() {
+    if (onlyRecords(null)) {
+      return false;
+    }
+    if (defers()) {
+      clearAfterCommit();
+    }
+    clearNow(policy.prefixTag.get());
+    // Whether there was anything is not known, which is said so.
+    return false;
+  }
+
+  /**
+   * Adds a key's eviction, or a clear, to the outbox. Returns whether that is all there is to do.
+   */
+  private boolean onlyRecords(@Nullable Object key) {
+    policy.outbox.record(
+        rows -> {
+          String tag = policy.prefixTag.get();
+          if (key != null) {
+            rows.invalidate(cache, bind(key));
+          } else if (tag != null) {
+            rows.invalidateTag(cache, tag);
+          } else {
+            rows.clear(cache);
+          }
+        });
+    return WriteIntent.current() == WriteIntent.RECORD;
+  }
+
+  private boolean defers() {
+    return policy.transactionAware && CacheTransaction.isActive();
+  }
+
+  /** Whether the calling thread's transaction has changed what this key stands for. */
+  private boolean isTouched(Object key) {
+    if (!policy.transactionAware) {
+      return false;
+    }
+    CacheTransaction changes = CacheTransaction.current();
+    return changes != null && changes.hasTouched(scope(), identity(key));
+  }
+
+  /** Keys that are not equal, such as 1 and 1L, may still name the same entry. */
+  private Object identity(Object bound) {
+    return ByteBuffer.wrap(cache.configuration().keyFormat().format(bound));
+  }
+
+  @Override
+  public String toString() {
+    return "SpringCache[" + getName() + "]";
+  }
+}

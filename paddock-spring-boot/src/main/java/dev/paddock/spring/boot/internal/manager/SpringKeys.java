@@ -1,0 +1,211 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.KeyFormat;
+import dev.paddock.KeyFormats;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.value.TreeWriter;
+import dev.paddock.spring.boot.internal.value.UnsupportedValueException;
+import java.lang.reflect.Array;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.RecordComponent;
+import java.util.Date;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.data.domain.PageRequest;
+import org.springframework.data.domain.Pageable;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Turns the keys of Spring's cache into bytes. What core's standard format takes stays as it is
+ * there; several parameters are {@code (eu,42)}; a list or an array is {@code \list(1,2)}, and
+ * sets, maps and requests of pages are alike; a record is {@code \Route(a,b)}. Different keys give
+ * different text: commas, parentheses and backslashes inside parts are escaped by a backslash, and
+ * so is a parenthesis or a backslash at the head of a text.
+ */
+final class SpringKeys implements KeyFormat<Object> {
+  static final SpringKeys INSTANCE = new SpringKeys();
+
+  private static final ClassValue<Boolean> HAS_TEXT =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return ClassUtils.getMethod(type, "toString").getDeclaringClass() != Object.class;
+        }
+      };
+
+  private SpringKeys() {}
+
+  @Override
+  public byte[] format(Object key) {
+    if (isCompound(key)) {
+      return KeyFormats.utf8(compound(key));
+    }
+    if (key instanceof byte[] bytes) {
+      return bytes.clone();
+    }
+    String text = single(key);
+    if (!text.isEmpty() && (text.charAt(0) == '(' || text.charAt(0) == '\\')) {
+      text = "\\" + text;
+    }
+    return KeyFormats.utf8(text);
+  }
+
+  private static boolean isCompound(Object key) {
+    return key instanceof SimpleKey
+        || key instanceof List<?>
+        || key instanceof Set<?>
+        || key instanceof Map<?, ?>
+        // Other kinds of Pageable may hold more, such as a cursor.
+        || key.getClass() == PageRequest.class
+        || (key instanceof Pageable page && page.isUnpaged())
+        || key instanceof Record
+        || (key.getClass().isArray() && !(key instanceof byte[]));
+  }
+
+  private static String compound(Object key) {
+    if (key instanceof SimpleKey simple) {
+      return join("", parametersOf(simple));
+    }
+    if (key instanceof List<?> list) {
+      return join("\\list", list.toArray());
+    }
+    if (key instanceof Set<?> set) {
+      return sorted("\\set", set.stream().map(SpringKeys::part));
+    }
+    if (key instanceof Map<?, ?> map) {
+      return sorted(
+          "\\map", map.entrySet().stream().map(e -> part(e.getKey()) + "," + part(e.getValue())));
+    }
+    if (key instanceof Record) {
+      return "\\" + join(key.getClass().getSimpleName(), componentsOf(key));
+    }
+    if (key instanceof Pageable page) {
+      return page.isPaged()
+          ? join("\\page", new Object[] {page.getOffset(), page.getPageSize(), page.getSort()})
+          : join("\\page", new Object[] {page.getSort()});
+    }
+    Object[] parts = new Object[Array.getLength(key)];
+    for (int i = 0; i < parts.length; i++) {
+      parts[i] = Array.get(key, i);
+    }
+    return join("\\list", parts);
+  }
+
+  private static String join(String name, @Nullable Object[] parts) {
+    StringJoiner text = new StringJoiner(",", name + "(", ")");
+    for (Object each : parts) {
+      text.add(part(each));
+    }
+    return text.toString();
+  }
+
+  /** Equal sets and maps have different orders, from process to process too. */
+  private static String sorted(String name, Stream<String> parts) {
+    return parts.sorted().collect(Collectors.joining(",", name + "(", ")"));
+  }
+
+  private static String part(@Nullable Object part) {
+    if (part == null) {
+      return "\\0";
+    }
+    return isCompound(part) ? compound(part) : escaped(single(part));
+  }
+
+  private static String escaped(String part) {
+    if (part.isEmpty()) {
+      // A list with an empty text in it is not an empty list.
+      return "\\e";
+    }
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < part.length(); i++) {
+      char c = part.charAt(i);
+      if (c == ',' || c == '(' || c == ')' || c == '\\') {
+        text.append('\\');
+      }
+      text.append(c);
+    }
+    return text.toString();
+  }
+
+  private static String single(Object key) {
+    // Its subclasses for SQL mean other things, and some have no instant.
+    if (key.getClass() == Date.class) {
+      return ((Date) key).toInstant().toString();
+    }
+    if (key instanceof Locale locale) {
+      return locale.toLanguageTag();
+    }
+    if (key instanceof Class<?> type) {
+      return type.getName();
+    }
+    if (key instanceof byte[] bytes) {
+      return HexFormat.of().formatHex(bytes);
+    }
+    if (key instanceof Optional<?> optional) {
+      return optional.map(SpringKeys::single).orElse("");
+    }
+    if (key instanceof Enum<?> constant) {
+      return constant.name();
+    }
+    if (isCompound(key)) {
+      return compound(key);
+    }
+    // RedisCacheManager identifies a value object by its toString too.
+    return HAS_TEXT.get(key.getClass()) ? key.toString() : byFields(key);
+  }
+
+  private static String byFields(Object key) {
+    String reason = "it has no fields";
+    if (key.getClass() != Object.class) {
+      try {
+        return compound(TreeWriter.write(key, type -> {}));
+      } catch (UnsupportedValueException e) {
+        reason = e.getMessage();
+      }
+    }
+    throw new IllegalArgumentException(
+        "a key of type "
+            + key.getClass().getName()
+            + " has no toString, and "
+            + reason
+            + ": give the annotation a key, key = \"#p0.id\" for example, or implement toString");
+  }
+
+  private static @Nullable Object[] parametersOf(SimpleKey key) {
+    @Nullable Object[] found = SpringInternals.parameters(key);
+    if (found == null) {
+      throw new IllegalStateException(
+          "the parameters of Spring's SimpleKey can't be read: give the annotation a key");
+    }
+    return found;
+  }
+
+  private static @Nullable Object[] componentsOf(Object key) {
+    RecordComponent[] components = key.getClass().getRecordComponents();
+    @Nullable Object[] values = new @Nullable Object[components.length];
+    for (int i = 0; i < components.length; i++) {
+      try {
+        ReflectionUtils.makeAccessible(components[i].getAccessor());
+        values[i] = components[i].getAccessor().invoke(key);
+      } catch (IllegalAccessException | InvocationTargetException e) {
+        throw new IllegalArgumentException(
+            "the components of " + key.getClass().getName() + " can't be read", e);
+      }
+    }
+    return values;
+  }
+}

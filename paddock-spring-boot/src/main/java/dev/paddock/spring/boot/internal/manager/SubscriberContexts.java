@@ -1,0 +1,115 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import dev.paddock.spring.boot.internal.load.Caller;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Method;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Wraps an application's own cache interceptor, and lets a cacheable {@link Mono} or {@link Flux}
+ * load when it is subscribed to, in the context of its subscriber. For a {@code sync} operation
+ * Spring itself subscribes at the call and without a context: a method that takes its user or
+ * tenant from there would cache a wrong answer.
+ *
+ * <p>Only the load is put off. Key and condition are evaluated at the call, on the caller's thread,
+ * whose thread-locals they may read.
+ */
+public final class SubscriberContexts implements MethodInterceptor {
+  private static final ThreadLocal<@Nullable CompletableFuture<?>> SUBSCRIBED = new ThreadLocal<>();
+
+  private final MethodInterceptor caching;
+
+  public SubscriberContexts(MethodInterceptor caching) {
+    this.caching = caching;
+  }
+
+  /** Returns when the load that Spring asks for on this thread may begin. */
+  static CompletableFuture<?> subscribed() {
+    CompletableFuture<?> subscribed = SUBSCRIBED.get();
+    return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;
+  }
+
+  @Override
+  public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+    Class<?> returned = call.getMethod().getReturnType();
+    if (returned != Mono.class && returned != Flux.class) {
+      return with(null, caching, call);
+    }
+    CompletableFuture<ContextView> subscribed = new CompletableFuture<>();
+    Object result = with(subscribed, caching, new InContext(call, subscribed));
+    if (subscribed.getNumberOfDependents() == 0) {
+      // Spring has asked for no load: it calls the method itself, for each subscriber.
+      return result;
+    }
+    return onSubscribe(
+        result,
+        context -> {
+          subscribed.complete(Caller.withoutTransaction(context));
+          return context;
+        });
+  }
+
+  /** Cacheable methods call each other, and none may wait for the subscriber of another. */
+  private static @Nullable Object with(
+      @Nullable CompletableFuture<?> subscribed, MethodInterceptor next, MethodInvocation call)
+      throws Throwable {
+    CompletableFuture<?> outer = SUBSCRIBED.get();
+    SUBSCRIBED.set(subscribed);
+    try {
+      return next.invoke(call);
+    } finally {
+      SUBSCRIBED.set(outer);
+    }
+  }
+
+  private static @Nullable Object onSubscribe(
+      @Nullable Object publisher, UnaryOperator<Context> change) {
+    if (publisher instanceof Mono<?> mono) {
+      return mono.contextWrite(change);
+    }
+    return publisher instanceof Flux<?> flux ? flux.contextWrite(change) : publisher;
+  }
+
+  private record InContext(MethodInvocation call, CompletableFuture<ContextView> subscribed)
+      implements MethodInvocation {
+    @Override
+    public @Nullable Object proceed() throws Throwable {
+      Object publisher = with(null, MethodInvocation::proceed, call);
+      return subscribed.isDone()
+          ? onSubscribe(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
+          : publisher;
+    }
+
+    @Override
+    public Method getMethod() {
+      return call.getMethod();
+    }
+
+    @Override
+    public @Nullable Object[] getArguments() {
+      return call.getArguments();
+    }
+
+    @Override
+    public @Nullable Object getThis() {
+      return call.getThis();
+    }
+
+    @Override
+    public AccessibleObject getStaticPart() {
+      return call.getStaticPart();
+    }
+  }
+}

@@ -1,0 +1,386 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.manager;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.paddock.Codec;
+import dev.paddock.CodecException;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.internal.value.AllowedClasses;
+import dev.paddock.spring.boot.internal.value.TreeReader;
+import dev.paddock.spring.boot.internal.value.TreeWriter;
+import dev.paddock.spring.boot.internal.value.UnsupportedValueException;
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ResolvableType;
+
+/**
+ * The codec of one cache. A payload is a name, a line feed and a body, in one of two forms:
+ *
+ * <ul>
+ *   <li>Typed: the name of a declared type and the output of its codec. Used if it restores the
+ *       value exactly, and always with the application's own {@link ValueCodecs}.
+ *   <li>Fields: {@code #fields} and the JSON of a {@link TreeWriter} tree.
+ * </ul>
+ *
+ * <p>Types may be declared while the cache is in use, because beans may be created late.
+ */
+public final class ValueTypes implements Codec<Object> {
+  /** Types that need no declaration for the typed form. */
+  private static final List<Class<?>> BASIC =
+      List.of(
+          String.class,
+          Boolean.class,
+          Character.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          Float.class,
+          Double.class,
+          BigDecimal.class,
+          BigInteger.class,
+          byte[].class,
+          UUID.class,
+          URI.class,
+          Instant.class,
+          LocalDate.class,
+          LocalDateTime.class,
+          LocalTime.class,
+          OffsetDateTime.class,
+          ZonedDateTime.class,
+          Duration.class);
+
+  /** Precedes a value in an Optional, which Spring does not unwrap inside a future or publisher. */
+  private static final byte OPTIONAL = '?';
+
+  private static final int NAME_MAX = 2_000;
+
+  private final Map<String, Form> forms = new ConcurrentSkipListMap<>();
+  private final Form fields = new Form("#fields", List.class);
+  private final AllowedClasses classes = new AllowedClasses();
+  private final Set<Object> snapshots =
+      Collections.newSetFromMap(
+          Caffeine.newBuilder()
+              .weakKeys()
+              .executor(Runnable::run)
+              .<Object, Boolean>build()
+              .asMap());
+  private final CacheWarnings warnings;
+  private volatile @Nullable ValueCodecs codecs;
+  private volatile int version;
+
+  ValueTypes(String cache) {
+    this.warnings = new CacheWarnings(cache);
+    BASIC.forEach(this::form);
+  }
+
+  /** Must be called before the cache is used. */
+  void open(ValueCodecs chosen, int schemaVersion, ClassLoader loader, List<String> packages) {
+    classes.useApplication(loader, packages);
+    version = schemaVersion;
+    codecs = chosen;
+  }
+
+  /** Allows a type. The source is the method or property that names it, for warnings. */
+  public void declare(Type type, String source) {
+    classes.declare(type);
+    if (TypeNames.isClosed(type)) {
+      form(type).sources.add(source);
+    }
+  }
+
+  /** Allows a class that a caller names when it uses the cache directly. */
+  void expect(Class<?> type) {
+    if (type != Object.class && type.getTypeParameters().length == 0) {
+      form(type);
+    }
+    if (!Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
+      classes.allow(type);
+    }
+  }
+
+  private Form form(Type type) {
+    return forms.computeIfAbsent(TypeNames.of(type), name -> new Form(name, type));
+  }
+
+  /** Creates the codecs of the declared types, so that the first call does not have to. */
+  void check() {
+    if (codecs != null) {
+      forms.values().stream().filter(form -> !form.sources.isEmpty()).forEach(Form::isUsable);
+    }
+  }
+
+  @Override
+  public int schemaVersion() {
+    return version;
+  }
+
+  /** Returns an exact, independent copy, or warns and returns null if the value can't be stored. */
+  @Nullable Object snapshot(Object value) {
+    try {
+      Object copy = usesJson() ? restored(value, tree(value)) : decode(encodeExactly(value));
+      snapshots.add(copy);
+      return copy;
+    } catch (RuntimeException | LinkageError e) {
+      warnNotStored(value, e);
+      return null;
+    }
+  }
+
+  /**
+   * Whether this very object came from {@link #snapshot}, as opposed to a caller's own decoding.
+   */
+  boolean isSnapshot(Object value) {
+    return snapshots.contains(value);
+  }
+
+  /** Copies a value that is already cached. Returns the value itself if it can't be copied. */
+  Object copy(Object value) {
+    try {
+      return usesJson() ? TreeReader.read(tree(value), classes) : decode(encodeExactly(value));
+    } catch (RuntimeException | LinkageError e) {
+      return value;
+    }
+  }
+
+  /** A value that can't be stored gets an empty payload, which every reader treats as a miss. */
+  @Override
+  public byte[] encode(Object value) {
+    try {
+      return encodeExactly(value);
+    } catch (RuntimeException | LinkageError e) {
+      warnNotStored(value, e);
+      return new byte[0];
+    }
+  }
+
+  /** Encodes a value, or throws if it would not be restored exactly. */
+  byte[] encodeExactly(Object value) {
+    if (value instanceof Optional<?> optional) {
+      byte[] inner = optional.isPresent() ? encodePlain(optional.get()) : new byte[0];
+      return ByteBuffer.allocate(1 + inner.length).put(OPTIONAL).put(inner).array();
+    }
+    return encodePlain(value);
+  }
+
+  private byte[] encodePlain(Object value) {
+    if (!usesJson()) {
+      return encodeWithCustomCodec(value);
+    }
+    List<?> tree = tree(value);
+    // Jackson calls getters, which must not touch the caller's object.
+    Object copy = restored(value, tree);
+    for (Form form : formsOf(value)) {
+      // Other instances know only the declared and basic names.
+      if (!form.sources.isEmpty() || BASIC.contains(form.raw)) {
+        byte[] payload =
+            TreeWriter.hasReferences(tree)
+                ? null
+                : form.tryEncode(copy, back -> tree.equals(tree(back)));
+        if (payload != null && hasAllFields(payload, tree)) {
+          return payload;
+        }
+      }
+    }
+    return fields.payload(fields.codec().encode(tree));
+  }
+
+  /** An omitted field may match only for now, if an initializer such as now() restored it. */
+  private static boolean hasAllFields(byte[] payload, List<?> tree) {
+    String json = new String(payload, UTF_8);
+    return TreeWriter.fieldNames(tree)
+        .distinct()
+        .allMatch(name -> json.contains("\"" + name + "\":"));
+  }
+
+  private byte[] encodeWithCustomCodec(Object value) {
+    if (formsOf(value).isEmpty()) {
+      expect(value.getClass());
+    }
+    for (Form form : formsOf(value)) {
+      byte[] payload = form.tryEncode(value, back -> isRestoredByCustomCodec(value, back));
+      if (payload != null) {
+        return payload;
+      }
+    }
+    throw new UnsupportedValueException("the application's ValueCodecs do not restore it");
+  }
+
+  private static boolean isRestoredByCustomCodec(Object value, Object back) {
+    try {
+      return value.equals(back) || TreeWriter.sameContent(value, back);
+    } catch (UnsupportedValueException e) {
+      // Only the application's codec can see inside this value.
+      return true;
+    }
+  }
+
+  private List<?> tree(Object value) {
+    return TreeWriter.write(value, classes::allow);
+  }
+
+  private Object restored(Object value, List<?> tree) {
+    Object copy = TreeReader.read(tree, classes);
+    if (!TreeWriter.sameContent(value, copy)) {
+      throw new UnsupportedValueException("it changes when it is read back");
+    }
+    return copy;
+  }
+
+  /** Returns the typed forms that may hold a value, those of its exact class first. */
+  private List<Form> formsOf(Object value) {
+    return forms.values().stream()
+        .filter(form -> form.raw.isInstance(value))
+        .sorted(Comparator.comparing(form -> form.raw != value.getClass()))
+        .toList();
+  }
+
+  private boolean usesJson() {
+    return codecs instanceof Jackson3Codecs || codecs instanceof Jackson2Codecs;
+  }
+
+  private void warnNotStored(Object value, Throwable cause) {
+    // Messages of other exceptions may quote the value.
+    String reason =
+        cause instanceof UnsupportedValueException
+            ? cause.getMessage()
+            : "copying it throws " + cause.getClass().getName();
+    String sources =
+        formsOf(value).stream()
+            .flatMap(form -> form.sources.stream())
+            .sorted()
+            .collect(Collectors.joining(", "));
+    warnings.once(
+        value.getClass(),
+        "a value of "
+            + value.getClass().getName()
+            + (sources.isEmpty() ? "" : " (" + sources + ")")
+            + " is returned but not stored, because "
+            + reason
+            + ". "
+            + CacheWarnings.ADOPT);
+  }
+
+  @Override
+  public Object decode(byte[] payload) {
+    if (payload.length == 0 || payload[0] != OPTIONAL) {
+      return decodePlain(payload);
+    }
+    return payload.length == 1
+        ? Optional.empty()
+        : Optional.of(decodePlain(Arrays.copyOfRange(payload, 1, payload.length)));
+  }
+
+  private Object decodePlain(byte[] payload) {
+    int end = 0;
+    while (end < payload.length && end < NAME_MAX && payload[end] != '\n') {
+      end++;
+    }
+    if (end == payload.length || payload[end] != '\n') {
+      throw new CodecException("the payload does not begin with the name of a type", null);
+    }
+    String name = new String(payload, 0, end, UTF_8);
+    byte[] body = Arrays.copyOfRange(payload, end + 1, payload.length);
+    if (name.equals(fields.name) && usesJson()) {
+      return decodeFields(body);
+    }
+    Form form = forms.get(name);
+    if (form == null) {
+      // The name is left out: it may be anything.
+      throw new CodecException("the payload is of a type that this cache does not hold", null);
+    }
+    return form.codec().decode(body);
+  }
+
+  private Object decodeFields(byte[] body) {
+    try {
+      return TreeReader.read((List<?>) fields.codec().decode(body), classes);
+    } catch (UnsupportedValueException e) {
+      String message = "a stored value counts as a miss, because " + e.getMessage();
+      warnings.once(message, message);
+      throw new CodecException(message, null);
+    } catch (RuntimeException | LinkageError | StackOverflowError e) {
+      // The cause may quote the value. A set that contains itself overflows the stack.
+      throw new CodecException("the payload is malformed: " + e.getClass().getName(), null);
+    }
+  }
+
+  /** A payload name and the codec of its bodies. */
+  private final class Form {
+    private final String name;
+    private final Type type;
+    private final Class<?> raw;
+    private final Set<String> sources = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable Codec<Object> codec;
+
+    Form(String name, Type type) {
+      this.name = name;
+      this.type = type;
+      this.raw = ResolvableType.forType(type).toClass();
+    }
+
+    @SuppressWarnings("unchecked") // only instances of the raw type are encoded
+    Codec<Object> codec() {
+      Codec<Object> made = codec;
+      if (made == null) {
+        made = (Codec<Object>) requireNonNull(codecs, "the cache is not open yet").codecOf(type);
+        codec = made;
+      }
+      return made;
+    }
+
+    boolean isUsable() {
+      try {
+        codec();
+        return true;
+      } catch (RuntimeException | LinkageError e) {
+        return false;
+      }
+    }
+
+    /** Returns the payload, or null if this form fails or does not restore the value. */
+    byte @Nullable [] tryEncode(Object value, Predicate<Object> isExact) {
+      try {
+        byte[] body = codec().encode(value);
+        return isExact.test(codec().decode(body)) ? payload(body) : null;
+      } catch (RuntimeException | LinkageError | StackOverflowError e) {
+        return null;
+      }
+    }
+
+    byte[] payload(byte[] body) {
+      byte[] head = (name + "\n").getBytes(UTF_8);
+      return ByteBuffer.allocate(head.length + body.length).put(head).put(body).array();
+    }
+  }
+}

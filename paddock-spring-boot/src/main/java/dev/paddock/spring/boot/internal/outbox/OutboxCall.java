@@ -1,0 +1,232 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.jdbc.OutboxTransaction;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.WriteIntent;
+import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
+import dev.paddock.spring.boot.internal.adopt.CacheGraph;
+import dev.paddock.spring.boot.internal.intercept.CachedCall;
+import dev.paddock.spring.boot.internal.intercept.CallObserver;
+import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.manager.SpringCache;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.aopalliance.intercept.MethodInvocation;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.cache.interceptor.CachePutOperation;
+import org.springframework.dao.DataAccessException;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+
+/**
+ * A call of an annotated method, as the outbox sees it. If a transaction commits inside the call,
+ * Spring evicts too late for a row, so the annotations are evaluated just before that commit.
+ */
+final class OutboxCall {
+  private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
+  private static final Set<Method> WARNED =
+      Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
+  private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
+  private static final int MAX_POSTPONED = 1_000;
+  private static final Log log = Logs.of(OutboxCall.class);
+
+  static final CallObserver OBSERVER =
+      new CallObserver() {
+        @Override
+        public @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+          return OutboxCall.run(call, execution);
+        }
+
+        @Override
+        public void update(Cache cache, Object key, Runnable put) {
+          OutboxRows rows = OutboxRows.current();
+          int before = rows == null ? 0 : rows.count();
+          put.run();
+          if (rows != null && rows.count() == before) {
+            // A transaction-aware cache has deferred the put.
+            record(cache, key);
+          }
+        }
+      };
+
+  private final CachedCall call;
+  private final @Nullable OutboxCall outer = CURRENT.get();
+
+  /** Committed clears that are delivered together when the call ends. */
+  private final List<OutboxTransaction> postponed = new ArrayList<>();
+
+  private boolean sawCommit;
+  private boolean entered;
+  private boolean hasResult;
+  private @Nullable Object result;
+  private boolean lackedKey;
+
+  private OutboxCall(CachedCall call) {
+    this.call = call;
+  }
+
+  private static @Nullable Object run(CachedCall call, CacheOperationInvoker execution) {
+    OutboxRows.awaitDeliveriesIfReleased();
+    OutboxCall frame = new OutboxCall(call);
+    CURRENT.set(frame);
+    try {
+      Object returned = execution.invoke();
+      frame.finish();
+      return returned;
+    } finally {
+      CURRENT.set(frame.outer);
+      OutboxDeliveries.start(frame.postponed);
+      OutboxRows.awaitDeliveriesIfReleased();
+    }
+  }
+
+  private void finish() {
+    OutboxRows rows = isBlocking() ? null : OutboxRows.current();
+    if (rows != null) {
+      // Spring evicts when the result completes, which may be on another thread.
+      recordOperations(rows, false);
+    }
+    if (lackedKey && WARNED.add(call.method())) {
+      log.warn(
+          "The outbox does not cover "
+              + ClassUtils.getQualifiedMethodName(call.method())
+              + ", because a transaction commits before its cache key is known. Make the method @Transactional, or use a key without #result.");
+    }
+  }
+
+  private boolean isBlocking() {
+    return ResultKind.of(call.method()) == ResultKind.BLOCKING;
+  }
+
+  /** Advice inside the transaction interceptor, which sees the result before the commit. */
+  static @Nullable Object captureResult(MethodInvocation invocation) throws Throwable {
+    OutboxCall frame = CURRENT.get();
+    if (frame == null || frame.entered || !frame.call.isCallOf(invocation)) {
+      return invocation.proceed();
+    }
+    frame.entered = true;
+    try {
+      frame.result = invocation.proceed();
+      frame.hasResult = frame.isBlocking();
+      return frame.result;
+    } finally {
+      frame.entered = false;
+    }
+  }
+
+  /** Records the changes of all annotated methods that this thread is running. */
+  static void recordAll(OutboxRows rows) {
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+      // A method that commits in a loop must not scan the keyspace after each commit.
+      frame.recordOperations(rows, frame.sawCommit && !frame.puts());
+      frame.sawCommit = true;
+    }
+  }
+
+  private boolean puts() {
+    return call.operations().stream()
+        .anyMatch(operation -> operation.getOperation() instanceof CachePutOperation);
+  }
+
+  private void postpone(OutboxTransaction committed) {
+    postponed.add(committed);
+    if (postponed.size() >= MAX_POSTPONED) {
+      OutboxDeliveries.start(postponed);
+      postponed.clear();
+    }
+  }
+
+  private void recordOperations(OutboxRows rows, boolean postponeClears) {
+    lackedKey = false;
+    for (Operation operation : call.operations()) {
+      if (operation.getOperation() instanceof CacheEvictOperation evict) {
+        Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
+        if (postponeClears && evict.isCacheWide()) {
+          rows.postpone(() -> recordOperation(eviction, result, true), this::postpone);
+        } else {
+          recordOperation(eviction, result, evict.isCacheWide());
+        }
+      } else if (!operation.isCacheable()) {
+        recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);
+      }
+    }
+  }
+
+  private void recordOperation(Operation operation, @Nullable Object value, boolean allEntries) {
+    if (!mayApply(operation, value)) {
+      return;
+    }
+    Object key = allEntries ? null : keyOf(operation, value);
+    if (key == null && !allEntries) {
+      lackedKey = true;
+    } else {
+      operation.caches().forEach(cache -> record(cache, key));
+    }
+  }
+
+  private boolean mayApply(Operation operation, @Nullable Object value) {
+    try {
+      return (!canEvaluate(operation.getOperation().getCondition())
+              || operation.isConditionPassing(value))
+          && (!hasResult || operation.canPutToCache(value));
+    } catch (RuntimeException e) {
+      // The method has not ended. If the expression still fails then, Spring reports it.
+      return true;
+    }
+  }
+
+  private @Nullable Object keyOf(Operation operation, @Nullable Object value) {
+    try {
+      return canEvaluate(operation.getOperation().getKey()) ? operation.key(value) : null;
+    } catch (RuntimeException e) {
+      // As for a condition.
+      return null;
+    }
+  }
+
+  private boolean canEvaluate(String expression) {
+    return hasResult || !expression.contains("#result");
+  }
+
+  /**
+   * Records a key's eviction, or a clear, through the cache's decorators, which may change keys.
+   */
+  static void record(Cache cache, @Nullable Object key) {
+    Object backend = Protection.nativeCache(cache);
+    if (backend instanceof dev.paddock.Cache
+        || AdoptedWriter.isAdopted(backend)
+        || new CacheGraph(cache)
+            .all(Object.class)
+            .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isAdopted(node))) {
+      try {
+        WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
+      } catch (RuntimeException e) {
+        // Spring's own eviction reports a bad key to the error handler. A failed insert prevents
+        // the commit by itself.
+        if (!(e instanceof DataAccessException) && !WARNED_OF_FAILURE.getAndSet(true)) {
+          log.warn(
+              "The outbox does not cover a write to cache "
+                  + cache.getName()
+                  + ", which rejected the eviction or its key with "
+                  + e.getClass().getName());
+        }
+      }
+    }
+  }
+}

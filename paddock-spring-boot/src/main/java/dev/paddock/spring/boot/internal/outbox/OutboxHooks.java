@@ -1,0 +1,168 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import java.util.ArrayList;
+import java.util.List;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.support.NoOpCache;
+import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Connects the outbox to transaction managers and transactional proxies, whatever their order. */
+public final class OutboxHooks implements BeanPostProcessor {
+  public OutboxHooks() {
+    DeferredWrite.requireReadable();
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    // A repository's transaction advice is in a second proxy, behind the one that caches.
+    boolean cached = false;
+    for (Object each = bean;
+        each instanceof Advised proxy;
+        each = AopProxyUtils.getSingletonTarget(proxy)) {
+      Advisor[] advisors = proxy.getAdvisors();
+      for (int i = 0; i < advisors.length; i++) {
+        cached |= advisors[i].getAdvice() instanceof CacheInterceptor;
+        if (advisors[i].getAdvice() instanceof TransactionInterceptor && !proxy.isFrozen()) {
+          if (cached) {
+            proxy.addAdvice(i + 1, (MethodInterceptor) OutboxCall::captureResult);
+          }
+          proxy.addAdvice(i, (MethodInterceptor) OutboxHooks::awaitDeliveries);
+          break;
+        }
+      }
+    }
+    listenTo(bean);
+    return bean;
+  }
+
+  /** Advice outside the transaction interceptor, where the connection is in the pool. */
+  private static @Nullable Object awaitDeliveries(MethodInvocation invocation) throws Throwable {
+    OutboxRows.awaitDeliveriesIfReleased();
+    try {
+      return invocation.proceed();
+    } finally {
+      OutboxRows.awaitDeliveriesIfReleased();
+    }
+  }
+
+  static void listenTo(Object bean) {
+    if (SpringInternals.unproxied(bean) instanceof ConfigurableTransactionManager manager
+        && manager instanceof PlatformTransactionManager
+        && !manager.getTransactionExecutionListeners().contains(Listener.INSTANCE)) {
+      List<TransactionExecutionListener> listeners =
+          new ArrayList<>(manager.getTransactionExecutionListeners());
+      listeners.add(Listener.INSTANCE);
+      manager.setTransactionExecutionListeners(listeners);
+    }
+  }
+
+  private enum Listener implements TransactionExecutionListener {
+    INSTANCE;
+
+    /** Registers the rows now, so that they learn of the commit before any other callback. */
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+      OutboxRows rows =
+          failure == null && transaction.isNewTransaction() ? OutboxRows.current() : null;
+      if (rows != null) {
+        rows.deferInserts();
+      }
+    }
+
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+      OutboxRows rows = transaction.isNewTransaction() ? OutboxRows.current() : null;
+      if (rows != null) {
+        OutboxCall.recordAll(rows);
+        for (DeferredWrite write : DeferredWrite.all()) {
+          if (!write.isPut()) {
+            OutboxCall.record(write.cache, write.key());
+          }
+        }
+        rows.insertDeferred();
+      }
+    }
+  }
+
+  /**
+   * A write to a transaction-aware cache. Until the commit it exists only as a callback, which has
+   * captured the cache and the arguments: none for a clear, one for an eviction and two for a put.
+   */
+  private record DeferredWrite(Cache cache, List<@Nullable Object> arguments) {
+    static List<DeferredWrite> all() {
+      List<DeferredWrite> writes = new ArrayList<>();
+      for (TransactionSynchronization callback :
+          TransactionSynchronizationManager.getSynchronizations()) {
+        if (callback.getClass().getNestHost() != TransactionAwareCacheDecorator.class) {
+          continue;
+        }
+        Cache cache = null;
+        List<@Nullable Object> arguments = new ArrayList<>();
+        for (SpringInternals.Reference field : SpringInternals.references(callback)) {
+          Object value = field.get();
+          if (field.type() == Object.class) {
+            arguments.add(value);
+          } else if (value instanceof Cache captured) {
+            cache = captured;
+          }
+        }
+        if (cache != null) {
+          writes.add(new DeferredWrite(cache, arguments));
+        }
+      }
+      return writes;
+    }
+
+    /** Fails at startup if this version of Spring has callbacks of another shape. */
+    static void requireReadable() {
+      if (TransactionSynchronizationManager.isSynchronizationActive()) {
+        // The probe must not leave its callbacks in a transaction of the application.
+        return;
+      }
+      TransactionSynchronizationManager.initSynchronization();
+      try {
+        Cache probe = new TransactionAwareCacheDecorator(new NoOpCache("probe"));
+        probe.clear();
+        probe.evict("key");
+        probe.put("same", "same");
+        if (!all().stream()
+            .map(DeferredWrite::arguments)
+            .toList()
+            .equals(List.of(List.of(), List.of("key"), List.of("same", "same")))) {
+          throw new IllegalStateException(
+              "The outbox cannot read the evictions that this version of Spring's TransactionAwareCacheDecorator defers. Upgrade Paddock, or set paddock.outbox.enabled=false.");
+        }
+      } finally {
+        TransactionSynchronizationManager.clearSynchronization();
+      }
+    }
+
+    boolean isPut() {
+      return arguments.size() > 1;
+    }
+
+    @Nullable Object key() {
+      return arguments.isEmpty() ? null : arguments.get(0);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.jdbc.OutboxTransaction;
+import dev.paddock.spring.boot.internal.CacheTransaction;
+import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.OutboxRecorder;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** The outbox rows of one transaction, which are delivered right after its commit. */
+final class OutboxRows implements TransactionSynchronization {
+  /** The innermost transaction that this thread has suspended. */
+  private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
+
+  private final Map<Outbox, OutboxTransaction> transactions = new LinkedHashMap<>();
+  private final List<Postponed> postponed = new ArrayList<>();
+  private Map<Outbox, OutboxTransaction> target = transactions;
+  private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+  private @Nullable OutboxRows outer;
+  private List<Object> resourcesAtSuspension = List.of();
+  private @Nullable RuntimeException failure;
+  private int count;
+
+  /** Whether inserts may wait for {@link #insertDeferred}. */
+  private boolean deferring;
+
+  /** Spring still reports an active transaction while it runs the after-commit callbacks. */
+  private boolean committed;
+
+  private record Postponed(
+      Map<Outbox, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
+
+  private OutboxRows() {}
+
+  /** Returns the rows of this thread's transaction, or null if no write can be part of one. */
+  static @Nullable OutboxRows current() {
+    if (!CacheTransaction.isActive()) {
+      return null;
+    }
+    for (TransactionSynchronization each :
+        TransactionSynchronizationManager.getSynchronizations()) {
+      if (each instanceof OutboxRows rows) {
+        return rows.ifWritable();
+      }
+    }
+    OutboxRows rows = new OutboxRows();
+    TransactionSynchronizationManager.registerSynchronization(rows);
+    return rows.ifWritable();
+  }
+
+  /**
+   * As {@link #current}, for the transaction that will commit a bound resource. A transaction on
+   * another database suspends the enclosing one's callbacks, but leaves its connection bound.
+   */
+  static @Nullable OutboxRows owning(@Nullable Object resource) {
+    OutboxRows owner = null;
+    for (OutboxRows each = SUSPENDED.get(); each != null && resource != null; each = each.outer) {
+      if (each.resourcesAtSuspension.contains(resource)) {
+        owner = each;
+      }
+    }
+    return owner == null ? current() : owner.ifWritable();
+  }
+
+  private @Nullable OutboxRows ifWritable() {
+    return readOnly || committed ? null : this;
+  }
+
+  void insert(Outbox outbox, Connection connection, OutboxRecorder.Row row) throws SQLException {
+    OutboxTransaction transaction =
+        target.computeIfAbsent(outbox, unused -> outbox.on(connection).deferInserts());
+    row.insert(transaction);
+    if (!deferring || !locksGaps(connection)) {
+      transaction.flush();
+    }
+    count++;
+  }
+
+  /** There, an insert that is rolled back to a savepoint blocks every other writer. */
+  private static boolean locksGaps(Connection connection) throws SQLException {
+    String product = connection.getMetaData().getDatabaseProductName();
+    return "MySQL".equalsIgnoreCase(product) || "MariaDB".equalsIgnoreCase(product);
+  }
+
+  /** Promises a call of {@link #insertDeferred} after the last savepoint. */
+  void deferInserts() {
+    deferring = true;
+  }
+
+  /** Inserts the rows, or throws to prevent the commit. Later rows are inserted immediately. */
+  void insertDeferred() {
+    beforeCommit(false);
+    deferring = false;
+    try {
+      for (OutboxTransaction transaction : transactions.values()) {
+        transaction.flush();
+      }
+      for (Postponed each : postponed) {
+        for (OutboxTransaction transaction : each.rows.values()) {
+          transaction.flush();
+        }
+      }
+    } catch (SQLException e) {
+      throw fail(e);
+    }
+  }
+
+  /** Records rows that are handed to a receiver after the commit, instead of being delivered. */
+  void postpone(Runnable recording, Consumer<OutboxTransaction> receiver) {
+    target = new LinkedHashMap<>();
+    postponed.add(new Postponed(target, receiver));
+    try {
+      recording.run();
+    } finally {
+      target = transactions;
+    }
+  }
+
+  /** Waits unless this thread may hold a connection, as in a transaction or an open session. */
+  static void awaitDeliveriesIfReleased() {
+    if (OutboxDeliveries.anyStarted()
+        && TransactionSynchronizationManager.getResourceMap().isEmpty()
+        && SUSPENDED.get() == null) {
+      OutboxDeliveries.await();
+    }
+  }
+
+  int count() {
+    return count;
+  }
+
+  /** Prevents the commit, even if a cache error handler swallows the returned exception. */
+  RuntimeException fail(SQLException cause) {
+    RuntimeException error =
+        new UncategorizedSQLException("Recording a cache eviction in the outbox", null, cause);
+    if (failure == null) {
+      failure = error;
+    }
+    return error;
+  }
+
+  @Override
+  public void suspend() {
+    resourcesAtSuspension =
+        List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
+    outer = SUSPENDED.get();
+    SUSPENDED.set(this);
+  }
+
+  @Override
+  public void resume() {
+    SUSPENDED.set(outer);
+  }
+
+  @Override
+  public void beforeCommit(boolean readOnly) {
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  @Override
+  public void afterCommit() {
+    committed = true;
+    postponed.forEach(each -> each.rows.values().forEach(each.receiver));
+    OutboxDeliveries.start(transactions.values());
+  }
+
+  /** First, so that deferred puts keep their values and other callbacks read no old ones. */
+  @Override
+  public int getOrder() {
+    return Ordered.HIGHEST_PRECEDENCE;
+  }
+}

@@ -1,0 +1,208 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.paddock.Paddock;
+import dev.paddock.PaddockListener;
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.jdbc.OutboxState;
+import dev.paddock.spring.boot.OutboxSettings;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.SpringMeters;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOutbox;
+import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
+import dev.paddock.spring.boot.internal.adopt.CacheGraph;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.manager.ManagedCaches;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.DigestUtils;
+
+/** Runs one outbox for Paddock's own cache manager, and one per adopted connection factory. */
+public final class Outboxes implements SmartInitializingSingleton, DisposableBean {
+  public static final String BEAN_NAME = "paddockOutboxes";
+
+  private static final Log log = Logs.of(Outboxes.class);
+
+  private final ConfigurableListableBeanFactory beans;
+  private final Protection protection;
+  private final OutboxSettings settings;
+  private final String application;
+  private final DataSource dataSource;
+  private final List<PaddockListener> listeners;
+  private final Map<String, Outbox> open = new ConcurrentHashMap<>();
+
+  public Outboxes(
+      ConfigurableListableBeanFactory beans,
+      Protection protection,
+      OutboxSettings settings,
+      String applicationName) {
+    this.beans = beans;
+    this.protection = protection;
+    this.settings = settings;
+    this.application = Objects.requireNonNullElse(settings.getName(), applicationName);
+    this.dataSource = dataSource(beans, settings.getDataSource());
+    this.listeners = beans.getBeanProvider(PaddockListener.class).orderedStream().toList();
+  }
+
+  private static DataSource dataSource(
+      ConfigurableListableBeanFactory beans, @Nullable String chosen) {
+    List<String> names = List.of(beans.getBeanNamesForType(DataSource.class));
+    names.forEach(name -> beans.registerDependentBean(name, BEAN_NAME));
+    DataSource found =
+        chosen == null
+            ? beans.getBeanProvider(DataSource.class).getIfUnique()
+            : beans.containsBean(chosen) && beans.getBean(chosen) instanceof DataSource named
+                ? named
+                : null;
+    if (found == null) {
+      throw invalid(
+          names.isEmpty()
+              ? "the outbox needs a DataSource, but the application has none"
+              : "set paddock.outbox.data-source to one of the DataSource beans " + names);
+    }
+    if (!ClassUtils.isPresent(
+        "org.springframework.jdbc.datasource.DataSourceUtils", Outboxes.class.getClassLoader())) {
+      throw invalid("the outbox needs spring-jdbc on the class path");
+    }
+    JdbcRecorder.warnIfRouting(found);
+    return found;
+  }
+
+  private static InvalidPropertyException invalid(String reason) {
+    return new InvalidPropertyException(
+        "paddock.outbox.enabled", new IllegalStateException(reason));
+  }
+
+  /** By now, migrations and schema scripts have run. */
+  @Override
+  public void afterSingletonsInstantiated() {
+    // The relay must also run for a lazy manager that this process never uses.
+    beans
+        .getBeansOfType(CacheManager.class, false, true)
+        .forEach(
+            (name, manager) -> {
+              beans.registerDependentBean(name, BEAN_NAME);
+              protection.adoption().adopt(manager);
+            });
+    ownManagers().forEach(own -> own.recordIn(open(application, own.paddock(), builder -> {})));
+    protection.adoption().forEveryStore(this::open);
+    Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
+    for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
+      if (aspect instanceof ProtectingCacheInterceptor interceptor) {
+        interceptor.observe(OutboxCall.OBSERVER);
+      } else {
+        log.warn(
+            "With "
+                + aspect.getClass().getName()
+                + ", the outbox covers no puts, and only evictions that run inside a transaction.");
+      }
+    }
+    if (open.isEmpty()) {
+      log.warn("paddock.outbox.enabled is set, but no cache manager is adopted or Paddock's own.");
+    }
+  }
+
+  private Stream<ManagedCaches> ownManagers() {
+    return Beans.existing(beans, CacheManager.class).stream()
+        .flatMap(manager -> new CacheGraph(manager).all(ManagedCaches.class))
+        .distinct();
+  }
+
+  private void open(AdoptedStore store) {
+    AdoptedOutbox rows = store.outbox();
+    rows.recordIn(
+        open(
+            application + ":" + nameOf(store.factory()),
+            store.paddock(),
+            builder -> builder.customHandler((cache, payload) -> rows.deliver(payload))));
+    if (rows.hasCustomWriters()) {
+      log.warn(
+          "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
+    }
+  }
+
+  /** Returns a name that is the same in every instance of the application. */
+  private String nameOf(RedisConnectionFactory factory) {
+    for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
+      if (beans.containsSingleton(name)
+          && SpringInternals.unproxied(beans.getBean(name)) == SpringInternals.unproxied(factory)) {
+        return name;
+      }
+    }
+    RedisStandaloneConfiguration server = FactoryStores.standalone(factory);
+    return server != null
+        ? DigestUtils.md5DigestAsHex(
+            (server.getHostName() + ":" + server.getPort() + "/" + server.getDatabase())
+                .getBytes(UTF_8))
+        : "redis";
+  }
+
+  private OutboxRecorder open(String name, Paddock paddock, Consumer<Outbox.Builder> customizer) {
+    if (open.containsKey(name)) {
+      throw invalid(
+          "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
+    }
+    Outbox outbox;
+    try {
+      Outbox.Builder builder = Outbox.newBuilder(name, dataSource, paddock);
+      CacheOptions.set("outbox.table", settings.getTable(), builder::table);
+      CacheOptions.set("outbox.retention", settings.getRetention(), builder::retention);
+      CacheOptions.set("outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
+      customizer.accept(builder);
+      outbox = builder.build();
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      throw new InvalidPropertyException("paddock.outbox", e);
+    }
+    open.put(name, outbox);
+    SpringMeters.monitor(listeners, name, outbox);
+    OutboxRecorder recorder = new JdbcRecorder(outbox, dataSource);
+    return row -> {
+      if (open.containsKey(name)) {
+        recorder.record(row);
+      }
+    };
+  }
+
+  public static Map<String, OutboxState> states(ConfigurableListableBeanFactory beans) {
+    Map<String, OutboxState> states = new TreeMap<>();
+    Beans.existing(beans, Outboxes.class)
+        .forEach(each -> each.open.forEach((name, outbox) -> states.put(name, outbox.state())));
+    return states;
+  }
+
+  @Override
+  public void destroy() {
+    List<Outbox> all = List.copyOf(open.values());
+    open.clear();
+    all.forEach(Outbox::close);
+  }
+}

@@ -1,0 +1,109 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Which package of the Spring module may use which. */
+final class LayersTest {
+  private static final String ROOT = "dev.paddock.spring.boot";
+  private static final String INTERNAL = ROOT + ".internal";
+  private static final JavaClasses MAIN =
+      new ClassFileImporter()
+          .importUrl(Leased.class.getProtectionDomain().getCodeSource().getLocation());
+
+  /** What each package may use besides itself, the base package and {@link #SETTINGS}. */
+  private static final Map<String, List<String>> BELOW =
+      Map.ofEntries(
+          Map.entry("actuator", List.of("outbox", "intercept", "adopt")),
+          Map.entry("aot", List.of("manager", "load", "connection")),
+          Map.entry("outbox", List.of("intercept", "adopt", "manager", "connection")),
+          Map.entry("intercept", List.of("adopt", "manager", "load", "connection")),
+          Map.entry("adopt", List.of("load", "connection")),
+          Map.entry("manager", List.of("load", "value")),
+          Map.entry("load", List.of()),
+          Map.entry("lock", List.of("connection")),
+          Map.entry("connection", List.of()),
+          Map.entry("value", List.of()),
+          Map.entry("", List.of()));
+
+  private static final Set<Class<?>> SETTINGS =
+      Set.of(
+          PaddockProperties.class,
+          LoadLimitSettings.class,
+          OutboxSettings.class,
+          PaddockCacheCustomizer.class,
+          ValueCodecs.class,
+          Leased.class);
+
+  private static String layer(JavaClass type) {
+    return type.getPackageName().substring(INTERNAL.length()).replace(".", "");
+  }
+
+  private static boolean mayUse(JavaClass user, JavaClass used) {
+    if (used.getPackageName().equals(ROOT)) {
+      return SETTINGS.contains(used.getBaseComponentType().reflect().getNestHost());
+    }
+    return !used.getPackageName().startsWith(INTERNAL)
+        || layer(used).isEmpty()
+        || layer(used).equals(layer(user))
+        || BELOW.get(layer(user)).contains(layer(used));
+  }
+
+  @Test
+  void internalPackages_useOnlyThoseBelowThem() {
+    List<JavaClass> internal =
+        MAIN.stream().filter(type -> type.getPackageName().startsWith(INTERNAL)).toList();
+
+    assertThat(internal.stream().map(LayersTest::layer).distinct())
+        .containsExactlyInAnyOrderElementsOf(BELOW.keySet());
+    assertThat(internal.stream().flatMap(type -> type.getDirectDependenciesFromSelf().stream()))
+        .filteredOn(use -> !mayUse(use.getOriginClass(), use.getTargetClass()))
+        .isEmpty();
+  }
+
+  @Test
+  void publicPackage_hasOnlyPublicTypes() {
+    assertThat(MAIN.getPackage(ROOT).getClasses())
+        .filteredOn(type -> type.isTopLevelClass() && !type.getName().endsWith("package-info"))
+        .allMatch(type -> type.getModifiers().contains(JavaModifier.PUBLIC));
+  }
+
+  @Test
+  void privateFields_areReadInOneClass() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(INTERNAL + ".value", INTERNAL + ".aot")
+        .and()
+        .haveNameNotMatching(".*\\.(SpringInternals|CachedTypesProcessor)(\\$.*)?")
+        .should()
+        .dependOnClassesThat()
+        .areAssignableTo(Field.class)
+        .check(MAIN);
+  }
+
+  @Test
+  void adoption_needsNeitherLettuceNorJackson() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(
+            INTERNAL, INTERNAL + ".adopt", INTERNAL + ".intercept", INTERNAL + ".load")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("..lettuce..", "..jackson..", "..jackson2..")
+        .check(MAIN);
+  }
+}
