@@ -1,0 +1,53 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.Locale;
+
+/**
+ * One call to the application. A put, eviction or clear changes the rows first.
+ *
+ * @param instance which instance is called, from 0
+ * @param key the row; a clear or a commit ignores it
+ */
+record Action(Kind kind, int instance, String cache, String key) {
+  /** Rows whose key starts with this never exist. */
+  static final String ABSENT = "absent";
+
+  enum Kind {
+    READ,
+    PUT,
+    EVICT,
+    CLEAR,
+    COMMIT,
+    /** Looks into the cache without loading, once background writes have had time to arrive. */
+    AUDIT
+  }
+
+  boolean isWrite() {
+    return kind == Kind.PUT || kind == Kind.EVICT || kind == Kind.CLEAR;
+  }
+
+  boolean isAbsent() {
+    return key.startsWith(ABSENT);
+  }
+
+  /** Whether this action concerns the entry that the other one names. */
+  boolean touches(Action other) {
+    return kind != Kind.COMMIT
+        && cache.equals(other.cache)
+        && (kind == Kind.CLEAR || key.equals(other.key));
+  }
+
+  String redisKey() {
+    return cache + "::" + key;
+  }
+
+  @Override
+  public String toString() {
+    String target = kind == Kind.CLEAR || kind == Kind.COMMIT ? cache : redisKey();
+    return kind.name().toLowerCase(Locale.ROOT) + " " + target + " on instance " + instance;
+  }
+}

@@ -1,0 +1,114 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * How the application under test is written and configured.
+ *
+ * @param unless whether absent rows stay uncached
+ * @param openInView whether each blocking call holds a database connection from start to end
+ * @param pool database connections per instance
+ * @param lenient whether the error handler swallows errors of Redis
+ * @param backgroundWrites whether puts, evictions and clears return before Redis has replied
+ * @param ownManager whether the application builds the cache manager, instead of Spring Boot
+ * @param impatient whether the Redis timeout is shorter than a stall
+ * @param faults what its Redis suffers, in this order
+ * @param connectsEarly whether it has opened all its Redis connections before the first step
+ */
+record Application(
+    Shape shape,
+    boolean unless,
+    Transactions transactions,
+    boolean openInView,
+    int pool,
+    boolean lenient,
+    boolean jedis,
+    boolean backgroundWrites,
+    boolean ownManager,
+    int instances,
+    Limit limit,
+    boolean impatient,
+    List<Fault> faults,
+    boolean connectsEarly) {
+
+  enum Shape {
+    BLOCKING,
+    SYNC,
+    FUTURE,
+    MONO;
+
+    boolean blocks() {
+      return this == BLOCKING || this == SYNC;
+    }
+  }
+
+  enum Transactions {
+    NONE,
+    /** The cache is written immediately, before the commit. */
+    IMMEDIATE,
+    /** A transaction-aware cache manager writes after the commit. */
+    DEFERRED
+  }
+
+  /** The explicit settings that may add an exception type. */
+  enum Limit {
+    NONE,
+    MAX_WAIT,
+    COOL_DOWN,
+    LOAD_LIMIT
+  }
+
+  static Application draw(SplittableRandom random) {
+    List<Fault> faults = drawFaults(random);
+    Shape shape =
+        oneOf(random, Shape.BLOCKING, oneOf(random, Shape.values()), oneOf(random, Shape.values()));
+    // Spring supports futures, publishers and background writes only on Lettuce.
+    boolean jedis = shape.blocks() && !faults.contains(Fault.REBUILD) && random.nextInt(3) == 0;
+    return new Application(
+        shape,
+        shape != Shape.SYNC && random.nextBoolean(),
+        oneOf(
+            random,
+            Transactions.IMMEDIATE,
+            oneOf(random, Transactions.values()),
+            oneOf(random, Transactions.values())),
+        shape.blocks() && random.nextInt(3) == 0,
+        oneOf(random, 2, 10),
+        random.nextBoolean(),
+        jedis,
+        !jedis && random.nextBoolean(),
+        faults.contains(Fault.REBUILD) || random.nextInt(3) == 0,
+        oneOf(random, 1, 2),
+        oneOf(random, Limit.NONE, oneOf(random, Limit.values())),
+        faults.contains(Fault.STALL) && random.nextBoolean(),
+        faults,
+        random.nextBoolean());
+  }
+
+  private static List<Fault> drawFaults(SplittableRandom random) {
+    if (random.nextInt(5) < 2) {
+      return List.of();
+    }
+    List<Fault> faults = new ArrayList<>();
+    faults.add(random.nextInt(4) == 0 ? Fault.STALL : oneOf(random, Fault.values()));
+    if (!faults.contains(Fault.FAILOVER) && random.nextInt(3) == 0) {
+      faults.add(oneOf(random, Fault.STALL, Fault.FULL, Fault.NO_KEYS, Fault.RESTART));
+    }
+    return List.copyOf(faults);
+  }
+
+  @SafeVarargs
+  static <T> T oneOf(SplittableRandom random, T... choices) {
+    return choices[random.nextInt(choices.length)];
+  }
+
+  boolean healthy() {
+    return faults.isEmpty();
+  }
+}

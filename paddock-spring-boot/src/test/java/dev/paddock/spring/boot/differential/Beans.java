@@ -1,0 +1,133 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import static java.util.Objects.requireNonNull;
+
+import com.zaxxer.hikari.HikariDataSource;
+import dev.paddock.spring.boot.PaddockAutoConfiguration;
+import dev.paddock.spring.boot.differential.Application.Transactions;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCustomizer;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CachingConfigurer;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheManager.RedisCacheManagerBuilder;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+
+/** Turns a drawn application into Spring properties and beans. */
+record Beans(
+    History history, Deployment redis, Database database, Executor workers, Duration timeout) {
+
+  @EnableCaching
+  static class Caching {
+    @Bean
+    CacheResolver byRequest(CacheManager manager) {
+      return call ->
+          List.of(requireNonNull(manager.getCache(((Catalog.Request) call.getArgs()[0]).cache())));
+    }
+  }
+
+  private record Errors(CacheErrorHandler errorHandler) implements CachingConfigurer {}
+
+  AnnotationConfigApplicationContext start(int instance) {
+    var context = new AnnotationConfigApplicationContext();
+    properties().applyTo(context);
+    context.register(Caching.class);
+    context.registerBean(
+        Catalog.class, () -> new Catalog(workers, history.application.backgroundWrites()));
+    context.registerBean(
+        CachingConfigurer.class, () -> new Errors(new RecordingErrorHandler(history, instance)));
+    context.registerBean(
+        HikariDataSource.class, () -> database.newPool(history.application.pool()));
+    context.registerBean(
+        DataSourceTransactionManager.class,
+        () -> new DataSourceTransactionManager(context.getBean(HikariDataSource.class)));
+    registerManager(context);
+    context.register(
+        AutoConfigurations.getClasses(
+            AutoConfigurations.of(
+                DataRedisAutoConfiguration.class,
+                CacheAutoConfiguration.class,
+                AopAutoConfiguration.class,
+                PaddockAutoConfiguration.class)));
+    context.refresh();
+    return context;
+  }
+
+  private TestPropertyValues properties() {
+    Application application = history.application;
+    return TestPropertyValues.of(redis.properties())
+        .and(
+            "spring.cache.type=redis",
+            "spring.data.redis.client-type=" + (application.jedis() ? "jedis" : "lettuce"),
+            "spring.data.redis.timeout="
+                + (application.impatient() ? timeout : Waits.LIMIT.multipliedBy(5)),
+            "paddock.enabled=" + history.withPaddock,
+            // On a healthy Redis, a slow machine must not look like an outage or a hung load.
+            "paddock.command-timeout=" + (application.healthy() ? Waits.LIMIT : timeout),
+            "paddock.connect-timeout=" + Waits.LIMIT,
+            "paddock.defaults.max-load-time=" + Waits.LIMIT.multipliedBy(5))
+        .and(
+            switch (application.limit()) {
+              case NONE -> List.of();
+              case MAX_WAIT -> List.of("paddock.defaults.max-wait=200ms");
+              case COOL_DOWN -> List.of("paddock.defaults.cool-down=200ms");
+              case LOAD_LIMIT ->
+                  List.of(
+                      "paddock.load-limits.database.permits=2",
+                      "paddock.defaults.load-limit=database",
+                      "paddock.defaults.max-wait=500ms");
+            });
+  }
+
+  private void registerManager(AnnotationConfigApplicationContext context) {
+    if (history.application.faults().contains(Fault.REBUILD)) {
+      context.registerBean(
+          RebuildingManager.class,
+          () ->
+              new RebuildingManager(
+                  context.getBean(LettuceConnectionFactory.class), this::manager));
+    } else if (history.application.ownManager()) {
+      context.registerBean(
+          RedisCacheManager.class, () -> manager(context.getBean(RedisConnectionFactory.class)));
+    } else {
+      context.registerBean(
+          RedisCacheManagerBuilderCustomizer.class,
+          () -> builder -> configure(builder, context.getBean(RedisConnectionFactory.class)));
+    }
+  }
+
+  private RedisCacheManager manager(RedisConnectionFactory factory) {
+    RedisCacheManagerBuilder builder = RedisCacheManager.builder(factory);
+    configure(builder, factory);
+    return builder.build();
+  }
+
+  private void configure(RedisCacheManagerBuilder builder, RedisConnectionFactory factory) {
+    Application application = history.application;
+    if (!application.backgroundWrites() && !application.jedis()) {
+      builder.cacheWriter(RedisCacheWriter.create(factory, writer -> writer.immediateWrites()));
+    }
+    if (application.transactions() == Transactions.DEFERRED) {
+      builder.transactionAware();
+    }
+  }
+}

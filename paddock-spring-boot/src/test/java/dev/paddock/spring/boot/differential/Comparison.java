@@ -1,0 +1,91 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/** The two runs of one seed, and their verdict. */
+final class Comparison {
+  private static final Duration TIMEOUT = Duration.ofMillis(300);
+  private static final Duration CONFIRMING_TIMEOUT = Duration.ofSeconds(2);
+
+  final Application application;
+  final Schedule schedule;
+  private final long seed;
+  private final History control;
+  private final History adopted;
+
+  Comparison(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    this.seed = seed;
+    this.application = Application.draw(random.split());
+    this.schedule = Schedule.draw(random.split(), application);
+    this.control = new History(application, false);
+    this.adopted = new History(application, true);
+  }
+
+  /** Throws an error with everything needed to understand and replay a violation. */
+  void verify() {
+    List<String> violations;
+    try {
+      violations = violations();
+    } catch (RuntimeException e) {
+      throw new AssertionError(report(List.of("the run broke: " + e)), e);
+    }
+    if (!violations.isEmpty()) {
+      throw new AssertionError(report(violations));
+    }
+  }
+
+  private List<String> violations() {
+    List<String> violations = new ArrayList<>();
+    Runner.run(schedule, control, TIMEOUT);
+    Invariant.checkAll(control)
+        .forEach(each -> violations.add("WITHOUT PADDOCK, so the test is wrong: " + each));
+    Runner.run(schedule, adopted, TIMEOUT);
+    violations.addAll(Invariant.checkAll(adopted));
+    violations.addAll(extraTimeouts());
+    return violations;
+  }
+
+  /** An extra timeout grows with the timeout, and the delays of a slow machine do not. */
+  private Collection<String> extraTimeouts() {
+    Set<String> suspects = NoExtraTimeout.suspects(control, adopted, TIMEOUT).keySet();
+    if (suspects.isEmpty()) {
+      return List.of();
+    }
+    History without = new History(application, false);
+    History with = new History(application, true);
+    Runner.run(schedule, without, CONFIRMING_TIMEOUT);
+    Runner.run(schedule, with, CONFIRMING_TIMEOUT);
+    Map<String, String> confirmed = NoExtraTimeout.suspects(without, with, CONFIRMING_TIMEOUT);
+    confirmed.keySet().retainAll(suspects);
+    return confirmed.values();
+  }
+
+  private String report(List<String> violations) {
+    return """
+        Seed %d:
+          %s
+        Replay: mvn -pl paddock-spring-boot -am test -Dtest='SchedulesIT#*fresh*' \
+        -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false -Dpaddock.schedule.seed=%d
+        %s
+        Schedule:
+        %s
+        History with Paddock:
+        %s
+        History without Paddock:
+        %s
+        """
+        .formatted(
+            seed, String.join("\n  ", violations), seed, application, schedule, adopted, control);
+  }
+}

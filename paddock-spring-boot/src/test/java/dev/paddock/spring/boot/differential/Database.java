@@ -1,0 +1,63 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import static java.util.Objects.requireNonNull;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/**
+ * The rows behind the caches. A row is just a version. Changes are only ever inserted, so an open
+ * transaction locks nobody out.
+ */
+final class Database implements AutoCloseable {
+  /** What a failing or interrupted load throws. */
+  static final class QueryFailure extends RuntimeException {}
+
+  private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+  private final JdbcTemplate admin = new JdbcTemplate(new DriverManagerDataSource(url));
+  private final AtomicLong versions = new AtomicLong();
+
+  Database() {
+    admin.execute("create table changes(cache varchar, id varchar, version bigint)");
+  }
+
+  HikariDataSource newPool(int size) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setJdbcUrl(url);
+    pool.setMaximumPoolSize(size);
+    pool.setMinimumIdle(1);
+    pool.setConnectionTimeout(Waits.LIMIT.multipliedBy(5).toMillis());
+    return pool;
+  }
+
+  long query(JdbcTemplate jdbc, Action read) {
+    return requireNonNull(
+        jdbc.queryForObject(
+            "select coalesce(max(version), 0) from changes where cache = ? and id = ?",
+            Long.class,
+            read.cache(),
+            read.key()));
+  }
+
+  /** Changes the rows that the write concerns, and returns their new version. */
+  long change(JdbcTemplate jdbc, Action write) {
+    long version = versions.incrementAndGet();
+    for (String key : write.kind() == Action.Kind.CLEAR ? Scene.ROWS : List.of(write.key())) {
+      jdbc.update("insert into changes values (?, ?, ?)", write.cache(), key, version);
+    }
+    return version;
+  }
+
+  @Override
+  public void close() {
+    admin.execute("shutdown");
+  }
+}

@@ -1,0 +1,74 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/** Everything that one run showed, in the order in which it really happened. */
+final class History {
+  /** A fault, from just before it began until the application had recovered. */
+  record Outage(Fault fault, long start, long end) {
+    boolean overlaps(long from, long to) {
+      return start < to && from < end;
+    }
+  }
+
+  /** An error of Redis that reached an instance's error handler. */
+  record CacheError(int instance, long time) {}
+
+  /** A key of Paddock's that was in Redis when the run ended. */
+  record LeaseRecord(String name, long ttlMillis) {}
+
+  final Application application;
+  final boolean withPaddock;
+  final List<Call> calls = new CopyOnWriteArrayList<>();
+  final List<Outage> outages = new CopyOnWriteArrayList<>();
+  final List<CacheError> errors = new CopyOnWriteArrayList<>();
+  volatile List<LeaseRecord> records = List.of();
+
+  /** Descriptions of the threads and connections that outlasted their grace period. */
+  final List<String> leaks = new CopyOnWriteArrayList<>();
+
+  private final AtomicLong clock = new AtomicLong();
+  private final List<String> events = new CopyOnWriteArrayList<>();
+
+  History(Application application, boolean withPaddock) {
+    this.application = application;
+    this.withPaddock = withPaddock;
+  }
+
+  long tick() {
+    return clock.incrementAndGet();
+  }
+
+  /** Adds a line to the printed history, and returns its time. */
+  long log(String event) {
+    long time = tick();
+    events.add("%7d %s".formatted(time, event));
+    return time;
+  }
+
+  /** The calls that have started and concern the entry that the action names. */
+  Stream<Call> touching(Action action) {
+    return calls.stream().filter(call -> call.start != Call.NEVER && call.action.touches(action));
+  }
+
+  /** The load or put that produced the call's answer. */
+  Optional<Call> originOf(Call call) {
+    return touching(call.action)
+        .filter(other -> other.loaded() || other.is(Action.Kind.PUT))
+        .filter(other -> other.value().equals(call.answer))
+        .findFirst();
+  }
+
+  @Override
+  public String toString() {
+    return String.join("\n", events.stream().sorted().toList());
+  }
+}

@@ -1,0 +1,26 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A rule about one history. It has to hold without Paddock too, which tests the rule itself. */
+interface Invariant {
+  List<Invariant> ALL =
+      List.of(
+          new CallsEnd(),
+          new NoStaleAnswer(),
+          new NoLostValue(),
+          new NoNewException(),
+          new NothingLeft());
+
+  /** Describes each violation. */
+  Stream<String> violations(History history);
+
+  static List<String> checkAll(History history) {
+    return ALL.stream().flatMap(invariant -> invariant.violations(history)).toList();
+  }
+}

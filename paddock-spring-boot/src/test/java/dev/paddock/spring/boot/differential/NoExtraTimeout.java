@@ -1,0 +1,65 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import dev.paddock.spring.boot.differential.History.Outage;
+import dev.paddock.spring.boot.differential.Step.Trait;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * While Redis stalls, no call pays more timeouts than such a call does without Paddock.
+ *
+ * <p>This is the one rule that reads a real clock. A slow machine can break it, so a finding counts
+ * only if it returns with a much longer timeout.
+ */
+final class NoExtraTimeout {
+  private NoExtraTimeout() {}
+
+  /** Describes the calls that took most of a timeout longer, by their names. */
+  static Map<String, String> suspects(History control, History adopted, Duration timeout) {
+    Map<String, String> suspects = new TreeMap<>();
+    if (!control.application.impatient()) {
+      return suspects;
+    }
+    Duration margin = timeout.multipliedBy(3).dividedBy(4);
+    for (Call call : stalled(adopted)) {
+      stalled(control).stream()
+          .filter(plain -> plain.action.cache().equals(call.action.cache()))
+          .filter(plain -> plain.is(call.action.kind()))
+          .map(plain -> plain.took)
+          .max(Comparator.naturalOrder())
+          .filter(longest -> call.took.compareTo(longest.plus(margin)) > 0)
+          .filter(longest -> !mayWaitAtGate(adopted, call))
+          .ifPresent(
+              longest ->
+                  suspects.put(
+                      call.name,
+                      "extra timeout: %s took %d ms instead of %d ms, with a timeout of %d ms"
+                          .formatted(
+                              call, call.took.toMillis(), longest.toMillis(), timeout.toMillis())));
+    }
+    return suspects;
+  }
+
+  private static List<Call> stalled(History history) {
+    List<Outage> stalls =
+        history.outages.stream().filter(outage -> outage.fault() == Fault.STALL).toList();
+    return history.calls.stream()
+        .filter(call -> stalls.stream().anyMatch(stall -> stall.overlaps(call.start, call.start)))
+        .toList();
+  }
+
+  /** A held load or an open transaction can delay others for as long as the schedule likes. */
+  private static boolean mayWaitAtGate(History history, Call call) {
+    Ordering order = new Ordering(history);
+    return history.calls.stream()
+        .filter(other -> other.step.is(Trait.HELD) || other.inTransaction())
+        .anyMatch(other -> other.start < call.end && call.start < order.committed(other));
+  }
+}

@@ -1,0 +1,87 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Application.Shape;
+import dev.paddock.spring.boot.differential.Step.Trait;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * A put stays in the cache until something may have removed it, and so does the result of an
+ * undisturbed load. A load that overlaps another call on its key may be left unstored.
+ */
+final class NoLostValue implements Invariant {
+  @Override
+  public Stream<String> violations(History history) {
+    return history.calls.stream().flatMap(call -> check(history, call).stream());
+  }
+
+  static Optional<String> check(History history, Call read) {
+    Ordering order = new Ordering(history);
+    boolean missed = read.is(Kind.AUDIT) ? read.answer == null : read.loaded();
+    if (!missed || !read.answered() || read.action.isAbsent() || order.sawError(read)) {
+      return Optional.empty();
+    }
+    return history
+        .touching(read.action)
+        .filter(store -> store.is(Kind.PUT) || isUndisturbedLoad(history, store))
+        .filter(store -> order.visible(store, read) && !mayBeRemoved(history, store, read))
+        .findFirst()
+        .map(
+            store ->
+                (store.is(Kind.PUT) ? "lost put: " : "unstored load: ")
+                    + read
+                    + " missed the value of "
+                    + store);
+  }
+
+  private static boolean mayBeRemoved(History history, Call store, Call read) {
+    Ordering order = new Ordering(history);
+    return history
+        .touching(read.action)
+        .filter(other -> other.start < read.end && !other.equals(read) && !other.equals(store))
+        .filter(other -> mayRemove(history, other))
+        .anyMatch(other -> !order.precedes(other, store) && !isOwnEviction(history, other, store));
+  }
+
+  /** A put or fill that failed may be replayed as an eviction. */
+  private static boolean mayRemove(History history, Call call) {
+    if (call.is(Kind.EVICT) || call.is(Kind.CLEAR)) {
+      return true;
+    }
+    return (call.is(Kind.PUT) || (call.loaded() && !call.step.is(Trait.FAILING)))
+        && !history.application.healthy()
+        && !new Ordering(history).succeeds(call);
+  }
+
+  private static boolean isUndisturbedLoad(History history, Call load) {
+    Ordering order = new Ordering(history);
+    return load.loaded()
+        && history.application.healthy()
+        && history
+            .touching(load.action)
+            .filter(other -> !other.equals(load) && !other.is(Kind.AUDIT))
+            .filter(other -> other.start < order.committed(load))
+            .allMatch(
+                other -> isOver(history, other, load.start) || isOwnEviction(history, other, load));
+  }
+
+  private static boolean isOver(History history, Call call, long time) {
+    return !call.cancelled
+        && new Ordering(history).committed(call) < time
+        && !(history.application.backgroundWrites() && call.action.isWrite());
+  }
+
+  /** Whether a load evicted its own key, on its caller's thread and ahead of its fill. */
+  private static boolean isOwnEviction(History history, Call write, Call load) {
+    Shape shape = history.application.shape();
+    return write.is(Kind.EVICT)
+        && load.equals(write.parent)
+        && (shape == Shape.BLOCKING
+            || (shape == Shape.SYNC && !history.application.backgroundWrites()));
+  }
+}

@@ -1,0 +1,80 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadFailedException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Application.Limit;
+import dev.paddock.spring.boot.differential.Step.Trait;
+import java.util.stream.Stream;
+import org.springframework.dao.DataAccessException;
+
+/** A call throws only what plain Spring can throw there, or what an explicit limit asks for. */
+final class NoNewException implements Invariant {
+  @Override
+  public Stream<String> violations(History history) {
+    return history.calls.stream()
+        .filter(call -> !call.cancelled && !call.hung && call.thrown != null)
+        .filter(call -> !isExpected(history, call, call.thrown))
+        .map(call -> "new exception: " + call + " threw " + call.thrown);
+  }
+
+  private static boolean isExpected(History history, Call call, Throwable thrown) {
+    Limit limit =
+        history.withPaddock && call.is(Kind.READ) ? history.application.limit() : Limit.NONE;
+    if (thrown instanceof Database.QueryFailure) {
+      return followsFailedLoad(history, call, limit);
+    }
+    if (thrown instanceof LoadFailedException) {
+      return limit == Limit.COOL_DOWN;
+    }
+    if (thrown instanceof FillTimeoutException) {
+      return limit == Limit.MAX_WAIT || limit == Limit.LOAD_LIMIT;
+    }
+    if (thrown instanceof TooManyLoadsException) {
+      return limit == Limit.LOAD_LIMIT;
+    }
+    return isFromRedis(history, call, thrown) && mayMeetRedisError(history, call);
+  }
+
+  /** Callers may share the exception of a concurrent load, or of any load during a backoff. */
+  private static boolean followsFailedLoad(History history, Call call, Limit limit) {
+    return history
+        .touching(call.action)
+        .filter(load -> load.loadStart < call.end)
+        .filter(load -> load.step.is(Trait.FAILING) || load.cancelled)
+        .anyMatch(load -> limit == Limit.COOL_DOWN || load.cancelled || call.start < load.end);
+  }
+
+  private static boolean isFromRedis(History history, Call call, Throwable thrown) {
+    String type = thrown.getClass().getName();
+    if (thrown instanceof DataAccessException
+        || type.startsWith("io.lettuce.")
+        || type.startsWith("redis.clients.")) {
+      return true;
+    }
+    // A stopped connection factory refuses to work.
+    return thrown instanceof IllegalStateException
+        && history.outages.stream()
+            .filter(outage -> outage.fault() == Fault.REPOINT || outage.fault() == Fault.REBUILD)
+            .anyMatch(outage -> outage.overlaps(call.start, call.end));
+  }
+
+  private static boolean mayMeetRedisError(History history, Call call) {
+    Application application = history.application;
+    // An audit has been retried for long. Writes after a commit bypass the error handler.
+    if (call.is(Kind.AUDIT) || (application.lenient() && !call.is(Kind.COMMIT))) {
+      return false;
+    }
+    // A pool can hand out a broken connection long after the server is back.
+    return application.impatient()
+        || history.outages.stream()
+            .filter(outage -> outage.fault().canFail(call.action.kind()))
+            .anyMatch(
+                outage -> outage.overlaps(outage.fault().losesWrites() ? 0 : call.start, call.end));
+  }
+}

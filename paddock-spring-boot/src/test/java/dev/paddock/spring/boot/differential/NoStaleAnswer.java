@@ -1,0 +1,65 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * No answer is older than a finished put, eviction or clear.
+ *
+ * <p>Plain Spring lets a load that overlaps a write store its old row. With Redis healthy and
+ * writes synchronous, Paddock must not. Otherwise it has to keep only what plain Spring promises.
+ */
+final class NoStaleAnswer implements Invariant {
+  @Override
+  public Stream<String> violations(History history) {
+    return history.calls.stream().flatMap(call -> check(history, call).stream());
+  }
+
+  static Optional<String> check(History history, Call read) {
+    if (!(read.is(Kind.READ) || read.is(Kind.AUDIT)) || !read.answered()) {
+      return Optional.empty();
+    }
+    if (read.answer == null && (read.action.isAbsent() || read.is(Kind.AUDIT))) {
+      return Optional.empty();
+    }
+    Call origin = history.originOf(read).orElse(null);
+    if (origin == null) {
+      return Optional.of("wrong answer: " + read + " got " + read.answer);
+    }
+    Ordering order = new Ordering(history);
+    return history
+        .touching(read.action)
+        .filter(write -> write.action.isWrite() && origin.version < write.version)
+        .filter(write -> order.visible(write, read))
+        .filter(write -> order.precedes(origin, write) || fences(history, write, origin, read))
+        .findFirst()
+        .map(write -> "stale answer: " + read + " got '" + read.answer + "' after " + write);
+  }
+
+  /** Whether Paddock promises that the write keeps the load's value from the reader. */
+  private static boolean fences(History history, Call write, Call load, Call read) {
+    Ordering order = new Ordering(history);
+    if (!history.withPaddock
+        || !history.application.healthy()
+        || history.application.backgroundWrites()
+        || !load.loaded()
+        || load.equals(read)
+        // The documented exceptions: a load's own writes, and a fill that waits for a commit.
+        || load.equals(write.parent)
+        || order.deferred(load)) {
+      return false;
+    }
+    long committed = order.committed(write);
+    boolean runsAcrossCommit =
+        write.inTransaction()
+            && !write.is(Kind.PUT)
+            && committed < load.loadEnd
+            && committed < read.start;
+    return load.loadStart < order.earliest(write) || runsAcrossCommit;
+  }
+}

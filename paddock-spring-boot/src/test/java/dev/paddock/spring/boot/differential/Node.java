@@ -1,0 +1,173 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Application.Shape;
+import dev.paddock.spring.boot.differential.Catalog.Request;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.CacheManager;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.ReactiveStringRedisTemplate;
+import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
+
+/** One running instance of the application. */
+final class Node implements AutoCloseable {
+  final JdbcTemplate jdbc;
+  final PlatformTransactionManager transactions;
+  private final History history;
+  private final Deployment redis;
+  private final ConfigurableApplicationContext context;
+  private final Catalog catalog;
+
+  Node(Beans beans, int instance) {
+    history = beans.history();
+    redis = beans.redis();
+    context = beans.start(instance);
+    catalog = context.getBean(Catalog.class);
+    jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+    transactions = context.getBean(PlatformTransactionManager.class);
+  }
+
+  /** Calls the method of that kind and shape. A blocking method has ended when this returns. */
+  CompletableFuture<String> invoke(Kind kind, Shape shape, Request request) {
+    boolean unless = history.application.unless();
+    return switch (shape) {
+      case BLOCKING, SYNC ->
+          CompletableFuture.completedFuture(
+              switch (kind) {
+                case PUT -> catalog.put(request);
+                case EVICT -> catalog.evict(request);
+                case CLEAR -> catalog.clear(request);
+                default ->
+                    shape == Shape.SYNC
+                        ? catalog.findSync(request)
+                        : unless ? catalog.findUnless(request) : catalog.find(request);
+              });
+      case FUTURE ->
+          switch (kind) {
+            case PUT -> catalog.putFuture(request);
+            case EVICT -> catalog.evictFuture(request);
+            case CLEAR -> catalog.clearFuture(request);
+            default -> unless ? catalog.findFutureUnless(request) : catalog.findFuture(request);
+          };
+      case MONO ->
+          (switch (kind) {
+                case PUT -> catalog.putMono(request);
+                case EVICT -> catalog.evictMono(request);
+                case CLEAR -> catalog.clearMono(request);
+                default -> unless ? catalog.findMonoUnless(request) : catalog.findMono(request);
+              })
+              .toFuture();
+    };
+  }
+
+  @Nullable String peek(Action action) {
+    return requireNonNull(context.getBean(CacheManager.class).getCache(action.cache()))
+        .get(action.key(), String.class);
+  }
+
+  /** Returns what the cached method answers without loading, or null. It stores nothing. */
+  @Nullable String readWithoutLoading(Action action) {
+    Request request =
+        new Request(
+            action.cache(),
+            action.key(),
+            () -> {
+              throw new Database.QueryFailure();
+            });
+    try {
+      return invoke(Kind.READ, history.application.shape(), request).join();
+    } catch (RuntimeException e) {
+      return null;
+    }
+  }
+
+  /** Loads until a lease shows that Paddock protects the cache, so that no run passes vacuously. */
+  void warmUp() {
+    if (history.application.connectsEarly()) {
+      awaitConnected();
+    }
+    AtomicBoolean leased = new AtomicBoolean();
+    Waits.retry(
+        "a load under a lease",
+        () -> {
+          String key = UUID.randomUUID().toString();
+          Request request =
+              new Request(
+                  "warm-up",
+                  key,
+                  () -> {
+                    leased.set(
+                        redis.records().stream().anyMatch(each -> each.name().endsWith(key)));
+                    return key;
+                  });
+          invoke(Kind.READ, history.application.shape(), request).join();
+          return leased.get() == history.withPaddock;
+        });
+  }
+
+  /** Waits until the application's own connections write to the current primary. */
+  void awaitConnected() {
+    RedisConnectionFactory factory = factory();
+    Waits.retry(
+        "a write on the primary",
+        () -> {
+          String key = UUID.randomUUID().toString();
+          new StringRedisTemplate(factory).opsForValue().set(key, "");
+          if (factory instanceof LettuceConnectionFactory lettuce) {
+            new ReactiveStringRedisTemplate(lettuce).opsForValue().set(key + "r", "").block();
+            return redis.holds(key) && redis.holds(key + "r");
+          }
+          return redis.holds(key);
+        });
+  }
+
+  void repoint() {
+    if (factory() instanceof LettuceConnectionFactory lettuce) {
+      lettuce.stop();
+      lettuce.getStandaloneConfiguration().setPort(redis.port());
+      lettuce.start();
+    } else if (factory() instanceof JedisConnectionFactory jedis) {
+      jedis.stop();
+      requireNonNull(jedis.getStandaloneConfiguration()).setPort(redis.port());
+      jedis.start();
+    }
+  }
+
+  void rebuild() {
+    context.getBean(RebuildingManager.class).rebuild();
+    warmUp();
+  }
+
+  private RedisConnectionFactory factory() {
+    return context.getBean(CacheManager.class) instanceof RebuildingManager manager
+        ? manager.factory()
+        : context.getBean(RedisConnectionFactory.class);
+  }
+
+  void stop() {
+    context.stop();
+    if (context.getBean(CacheManager.class) instanceof RebuildingManager manager) {
+      manager.factory().destroy();
+    }
+  }
+
+  @Override
+  public void close() {
+    context.close();
+  }
+}

@@ -1,0 +1,55 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Application.Limit;
+import dev.paddock.spring.boot.differential.History.LeaseRecord;
+import dev.paddock.spring.boot.differential.Step.Trait;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** No thread, connection or lease record outlasts its grace period. */
+final class NothingLeft implements Invariant {
+  /** Ten leases of the longest default length. */
+  private static final long MAX_GRACE_MILLIS = Duration.ofMinutes(50).toMillis();
+
+  @Override
+  public Stream<String> violations(History history) {
+    return Stream.concat(history.leaks.stream(), records(history));
+  }
+
+  static Stream<String> records(History history) {
+    return history.records.stream()
+        .filter(
+            left ->
+                left.ttlMillis() < 0
+                    || left.ttlMillis() > MAX_GRACE_MILLIS
+                    || isNeedless(history, left))
+        .map(left -> "lease record left: " + left);
+  }
+
+  /** A record may remain after waiters, a backoff, a write in a transaction or a fault. */
+  private static boolean isNeedless(History history, LeaseRecord left) {
+    List<Call> reads =
+        history.calls.stream()
+            .filter(
+                call -> call.is(Kind.READ) && left.name().endsWith(":" + call.action.redisKey()))
+            .toList();
+    // A lease may be released in the background, so even the next read can be a waiter.
+    if (!history.application.healthy() || reads.size() != 1) {
+      return false;
+    }
+    Call read = reads.get(0);
+    boolean backsOff =
+        history.application.limit() == Limit.COOL_DOWN
+            && (read.step.is(Trait.FAILING) || read.cancelled);
+    return !backsOff
+        && history
+            .touching(read.action)
+            .noneMatch(call -> call.action.isWrite() && call.inTransaction());
+  }
+}

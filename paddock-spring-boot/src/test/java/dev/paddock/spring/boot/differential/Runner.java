@@ -1,0 +1,173 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Step.Trait;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plays a schedule on new servers and instances.
+ *
+ * <p>A step is over when its call has ended or stands at its gate. A call can also wait for another
+ * load, a database connection or Redis, which cannot be seen from outside. Where that is possible,
+ * the runner goes on after a short time, so no schedule deadlocks. Going on too early is harmless,
+ * because invariants read only the recorded order of events.
+ */
+final class Runner {
+  private static final Duration PATIENCE = Duration.ofMillis(250);
+
+  private final History history;
+  private final Deployment redis;
+  private final Database database;
+  private final Duration timeout;
+  private final Leftovers leftovers;
+  private final ExecutorService workers = Executors.newCachedThreadPool(Runner::daemon);
+  private final List<Node> nodes = new ArrayList<>();
+  private final Map<Integer, Caller> callers = new HashMap<>();
+  private @Nullable Transaction transaction;
+  private @Nullable Fault fault;
+  private long faultStart;
+  private boolean outageInScene;
+
+  private Runner(History history, Deployment redis, Database database, Duration timeout) {
+    this.history = history;
+    this.redis = redis;
+    this.database = database;
+    this.timeout = timeout;
+    this.leftovers = new Leftovers(history, redis);
+  }
+
+  /** Fills the history. The timeout is that of an impatient application. */
+  static void run(Schedule schedule, History history, Duration timeout) {
+    try (Deployment redis = new Deployment(history.application);
+        Database database = new Database()) {
+      new Runner(history, redis, database, timeout).play(schedule);
+    }
+  }
+
+  static Thread daemon(Runnable task) {
+    Thread thread = new Thread(task, "schedule");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  private void play(Schedule schedule) {
+    try {
+      Beans beans = new Beans(history, redis, database, workers, timeout);
+      for (int instance = 0; instance < history.application.instances(); instance++) {
+        nodes.add(new Node(beans, instance));
+      }
+      nodes.forEach(Node::warmUp);
+      for (Step step : schedule.steps()) {
+        if (!take(step)) {
+          // Ending the run would end the hung calls, and hide them.
+          history.calls.stream().filter(call -> !call.ended()).forEach(call -> call.hung = true);
+          return;
+        }
+      }
+      leftovers.afterSchedule();
+      nodes.forEach(Node::stop);
+      leftovers.afterStop();
+    } finally {
+      callers.values().forEach(Caller::release);
+      nodes.forEach(Node::close);
+      workers.shutdownNow();
+    }
+    leftovers.afterClose();
+  }
+
+  /** Returns false if the run has failed so that it cannot go on. */
+  private boolean take(Step step) {
+    if (step instanceof Step.Start start) {
+      start(start);
+    } else if (step instanceof Step.Release release) {
+      callers.get(release.id()).release();
+      awaitRest(List.copyOf(callers.values()));
+    } else if (step instanceof Step.Cancel cancel) {
+      callers.get(cancel.id()).cancel();
+      awaitRest(List.copyOf(callers.values()));
+    } else if (step instanceof Step.Break broken) {
+      begin(broken.fault());
+    } else if (step instanceof Step.Heal heal) {
+      end(heal.fault());
+    } else if (step instanceof Step.Audit audit) {
+      boolean afterOutage = outageInScene;
+      outageInScene = false;
+      return Waits.within(Waits.LIMIT, () -> history.calls.stream().allMatch(Call::ended))
+          && new Auditor(history, nodes).audit(audit, afterOutage);
+    }
+    return true;
+  }
+
+  private void start(Step.Start step) {
+    Node node = nodes.get(step.action().instance());
+    Caller caller = new Caller(history, database, node, new Call("#" + step.id(), step, null));
+    callers.put(step.id(), caller);
+    if (!step.is(Trait.IN_TRANSACTION)) {
+      // A thread of its own, so that a late interrupt hits no other call.
+      daemon(caller::run).start();
+    } else if (step.action().kind() == Kind.COMMIT) {
+      transaction.commit(caller);
+      transaction = null;
+    } else {
+      if (transaction == null) {
+        transaction = new Transaction(node);
+      }
+      transaction.run(caller);
+    }
+    if (!step.is(Trait.CONCURRENT)) {
+      awaitRest(List.of(caller));
+    }
+  }
+
+  private void awaitRest(List<Caller> awaited) {
+    Waits.within(patience(awaited), () -> awaited.stream().allMatch(Caller::rests));
+  }
+
+  private Duration patience(List<Caller> awaited) {
+    if (fault == Fault.STALL) {
+      return timeout.multipliedBy(history.application.impatient() ? 4 : 2);
+    }
+    boolean mayBlock =
+        fault == Fault.RESTART
+            || fault == Fault.FAILOVER
+            || callers.values().stream()
+                .anyMatch(other -> other.isHeld() && !awaited.equals(List.of(other)))
+            || (transaction != null
+                && callers.values().stream().filter(other -> !other.call.ended()).count() > 1);
+    return mayBlock ? PATIENCE : Waits.GRACE;
+  }
+
+  private void begin(Fault next) {
+    fault = next;
+    faultStart = history.log(next + " begins");
+    redis.begin(next);
+    if (next == Fault.REPOINT) {
+      nodes.forEach(Node::repoint);
+    } else if (next == Fault.REBUILD) {
+      leftovers.rebuild(nodes);
+    }
+  }
+
+  private void end(Fault last) {
+    if (last == Fault.STALL) {
+      awaitRest(List.copyOf(callers.values()));
+    }
+    redis.end(last);
+    nodes.forEach(Node::awaitConnected);
+    history.outages.add(new History.Outage(last, faultStart, history.log(last + " is over")));
+    fault = null;
+    outageInScene = true;
+    awaitRest(List.copyOf(callers.values()));
+  }
+}

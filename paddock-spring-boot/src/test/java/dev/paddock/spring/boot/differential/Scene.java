@@ -1,0 +1,229 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import static dev.paddock.spring.boot.differential.Application.oneOf;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Application.Transactions;
+import dev.paddock.spring.boot.differential.Step.Trait;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Draws the steps on one cache. Uniformly random steps rarely form a race, so a scene follows an
+ * outline, with random steps in between. Most steps use one key on one instance.
+ */
+final class Scene {
+  private static final String HOT = "a";
+  static final List<String> ROWS = List.of(HOT, "b", "c", "d", "e");
+
+  private final SplittableRandom random;
+  private final Application application;
+  private final String cache;
+  private final List<Step> steps;
+  private final int home;
+  private final Set<String> keys = new TreeSet<>();
+  private final List<Step.Start> held = new ArrayList<>();
+  private boolean inTransaction;
+
+  Scene(SplittableRandom random, Application application, String cache, List<Step> steps) {
+    this.random = random;
+    this.application = application;
+    this.cache = cache;
+    this.steps = steps;
+    this.home = random.nextInt(application.instances());
+  }
+
+  void draw() {
+    switch (random.nextInt(6)) {
+      case 0 -> writeDuringLoad();
+      case 1 -> loadDuringTransaction();
+      case 2 -> writeFromLoad();
+      case 3 -> herd();
+      case 4 -> repeat(3, () -> start(action(Kind.READ, Action.ABSENT + random.nextInt(4))));
+      default -> repeat(8, this::anything);
+    }
+    finish();
+  }
+
+  void drawAround(Fault fault) {
+    read();
+    sometimes(this::anything);
+    steps.add(new Step.Break(fault));
+    if (fault == Fault.STALL && random.nextInt(3) == 0) {
+      ROWS.forEach(key -> start(action(Kind.READ, key), Trait.CONCURRENT));
+    } else if (fault != Fault.REPOINT && fault != Fault.REBUILD) {
+      start(fault == Fault.NO_KEYS ? action(Kind.CLEAR, HOT) : write());
+      sometimes(() -> start(action(Kind.PUT, key())));
+      switch (random.nextInt(4)) {
+        case 0, 1 -> read();
+        // It stores nothing, so it cannot hide a lost put.
+        case 2 -> start(action(Kind.READ, HOT), Trait.FAILING);
+        default -> {}
+      }
+    }
+    steps.add(new Step.Heal(fault));
+    if (fault.losesWrites() || random.nextBoolean()) {
+      sometimes(this::read);
+      start(write());
+      read();
+    }
+    sometimes(() -> start(action(Kind.PUT, oneOf(random, HOT, "c"))));
+    sometimes(this::anything);
+    sometimes(this::read);
+    finish();
+  }
+
+  private void writeDuringLoad() {
+    start(action(Kind.READ, HOT), Trait.HELD);
+    sometimes(this::anything);
+    start(write());
+    sometimes(this::read);
+    endHeldLoad();
+    read();
+  }
+
+  private void loadDuringTransaction() {
+    sometimes(this::read);
+    inTransaction(write());
+    sometimes(this::anything);
+    start(action(Kind.READ, HOT), Trait.HELD);
+    commit();
+    sometimes(this::read);
+    endHeldLoad();
+    read();
+  }
+
+  private void writeFromLoad() {
+    nested();
+    read();
+    sometimes(this::anything);
+  }
+
+  private void herd() {
+    String key = oneOf(random, HOT, HOT, Action.ABSENT);
+    if (random.nextBoolean()) {
+      start(action(Kind.READ, key), Trait.HELD, Trait.FAILING);
+    } else {
+      start(action(Kind.READ, key), Trait.HELD);
+    }
+    repeat(2, () -> start(action(Kind.READ, key), Trait.CONCURRENT));
+    start(action(Kind.READ, key));
+    sometimes(this::anything);
+    endHeldLoad();
+  }
+
+  private void anything() {
+    switch (random.nextInt(12)) {
+      case 0 -> start(action(Kind.READ, key()), Trait.HELD);
+      case 1 -> start(action(Kind.READ, key()), Trait.FAILING);
+      case 2 -> endHeldLoad();
+      case 3 -> nested();
+      case 4 ->
+          inTransaction(
+              application.shape().blocks() && random.nextBoolean()
+                  ? action(Kind.READ, key())
+                  : write());
+      case 5 -> commit();
+      case 6 -> {
+        start(action(Kind.CLEAR, HOT));
+        start(action(Kind.PUT, "d"));
+      }
+      case 7, 8 -> start(write());
+      default -> start(action(Kind.READ, key()));
+    }
+  }
+
+  private void read() {
+    start(action(Kind.READ, HOT));
+  }
+
+  private Action write() {
+    return action(oneOf(random, Kind.PUT, Kind.PUT, Kind.EVICT, Kind.EVICT, Kind.CLEAR), key());
+  }
+
+  private void nested() {
+    Action read = action(Kind.READ, HOT);
+    Action write = random.nextBoolean() ? action(Kind.EVICT, HOT) : write();
+    add(read, on(read.instance(), write));
+  }
+
+  private void inTransaction(Action action) {
+    if (application.transactions() == Transactions.NONE) {
+      start(action);
+    } else {
+      inTransaction = true;
+      start(on(home, action), Trait.IN_TRANSACTION);
+    }
+  }
+
+  private void commit() {
+    if (inTransaction) {
+      inTransaction = false;
+      start(new Action(Kind.COMMIT, home, cache, HOT), Trait.IN_TRANSACTION);
+    }
+  }
+
+  private void endHeldLoad() {
+    if (!held.isEmpty()) {
+      int id = held.remove(random.nextInt(held.size())).id();
+      steps.add(random.nextInt(4) == 0 ? new Step.Cancel(id) : new Step.Release(id));
+    }
+  }
+
+  private void finish() {
+    commit();
+    while (!held.isEmpty()) {
+      endHeldLoad();
+    }
+    steps.add(new Step.Audit(cache, List.copyOf(keys)));
+  }
+
+  private String key() {
+    return random.nextInt(6) == 0 ? "b" : HOT;
+  }
+
+  private Action action(Kind kind, String key) {
+    keys.add(key);
+    int instance = random.nextInt(3) == 0 ? random.nextInt(application.instances()) : home;
+    return new Action(kind, instance, cache, key);
+  }
+
+  private static Action on(int instance, Action action) {
+    return new Action(action.kind(), instance, action.cache(), action.key());
+  }
+
+  private void start(Action action, Trait... traits) {
+    add(action, null, traits);
+  }
+
+  private void add(Action action, @Nullable Action nested, Trait... traits) {
+    Set<Trait> set = EnumSet.noneOf(Trait.class);
+    set.addAll(List.of(traits));
+    Step.Start step = new Step.Start(steps.size(), action, set, nested);
+    steps.add(step);
+    if (step.is(Trait.HELD)) {
+      held.add(step);
+    }
+  }
+
+  private void sometimes(Runnable step) {
+    if (random.nextInt(5) < 2) {
+      step.run();
+    }
+  }
+
+  private static void repeat(int times, Runnable step) {
+    for (int i = 0; i < times; i++) {
+      step.run();
+    }
+  }
+}

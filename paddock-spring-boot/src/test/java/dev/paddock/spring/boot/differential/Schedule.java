@@ -1,0 +1,33 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+
+/** The steps of a run: several scenes, each on a cache of its own. */
+record Schedule(List<Step> steps) {
+
+  static Schedule draw(SplittableRandom random, Application application) {
+    List<Step> steps = new ArrayList<>();
+    int scenes = application.healthy() ? 5 : application.faults().size() + 1;
+    for (int number = 0; number < scenes; number++) {
+      Scene scene = new Scene(random, application, "cache" + number, steps);
+      if (number < application.faults().size()) {
+        scene.drawAround(application.faults().get(number));
+      } else {
+        scene.draw();
+      }
+    }
+    return new Schedule(List.copyOf(steps));
+  }
+
+  @Override
+  public String toString() {
+    return steps.stream().map(step -> "  " + step).collect(Collectors.joining("\n"));
+  }
+}

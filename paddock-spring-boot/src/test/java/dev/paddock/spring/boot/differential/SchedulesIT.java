@@ -1,0 +1,57 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Runs the application and schedule of a seed with and without Paddock, and checks both runs. */
+@Tag("any-jdk")
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class SchedulesIT {
+  /** A change to what is drawn gives the seeds other meanings. Then choose new ones. */
+  @Tag("ci")
+  @ParameterizedTest(name = "seed {0}: {1}")
+  @CsvSource({
+    "4, absent rows and a method that evicts its own key",
+    "6, two instances on Jedis",
+    "167, a load that runs across the commit of an eviction",
+    "1747, a reactive put after a clear",
+    "4491, open-in-view with a small pool and a load limit",
+    "7557, failing and cancelled futures with a failure backoff",
+    "17059, a put and a read while Redis stalls",
+    "2791, an eviction on Jedis while Redis stalls",
+    "3732, concurrent reads while Redis stalls",
+    "1078, a put after a refused clear",
+    "44, Redis restarts and then is full",
+    "192, the connection factory moves to another server",
+    "274, the connection factory moves with background writes",
+    "206, Sentinel fails over",
+    "58, connection factories are rebuilt",
+  })
+  void schedule_fixedSeed_isNoWorseWithPaddock(long seed) {
+    new Comparison(seed).verify();
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("freshSeeds")
+  void schedule_freshSeed_isNoWorseWithPaddock(long seed) {
+    new Comparison(seed).verify();
+  }
+
+  static LongStream freshSeeds() {
+    Long only = Long.getLong("paddock.schedule.seed");
+    return only != null
+        ? LongStream.of(only)
+        : new SplittableRandom()
+            .longs(Integer.getInteger("paddock.schedule.count", 40), 0, Long.MAX_VALUE);
+  }
+}

@@ -1,0 +1,58 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One step of a schedule. */
+sealed interface Step {
+  enum Trait {
+    /** The load stops at a gate after its query, until a later step. */
+    HELD,
+    /** The load throws. */
+    FAILING,
+    /** The call is part of the open transaction, which it begins if there is none. */
+    IN_TRANSACTION,
+    /** The next step does not wait for this call. */
+    CONCURRENT
+  }
+
+  /**
+   * Starts a call.
+   *
+   * @param nested a write that the load makes before it returns
+   */
+  record Start(int id, Action action, Set<Trait> traits, @Nullable Action nested) implements Step {
+    boolean is(Trait trait) {
+      return traits.contains(trait);
+    }
+
+    @Override
+    public String toString() {
+      return "#"
+          + id
+          + " "
+          + action
+          + (traits.isEmpty() ? "" : " " + traits)
+          + (nested == null ? "" : ", whose load calls " + nested);
+    }
+  }
+
+  /** Opens the gate of a held load. */
+  record Release(int id) implements Step {}
+
+  /** Interrupts or cancels the caller of a held load, then opens the gate. */
+  record Cancel(int id) implements Step {}
+
+  record Break(Fault fault) implements Step {}
+
+  /** Ends the fault, and waits until the application's own connections work again. */
+  record Heal(Fault fault) implements Step {}
+
+  /** Waits for all calls, then looks at what the cache holds. No gate or transaction is open. */
+  record Audit(String cache, List<String> keys) implements Step {}
+}

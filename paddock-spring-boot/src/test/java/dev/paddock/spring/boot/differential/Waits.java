@@ -1,0 +1,50 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.awaitility.core.ConditionTimeoutException;
+
+/** Polls for conditions. */
+final class Waits {
+  /** For what must happen: long enough that only a fault explains a miss. */
+  static final Duration LIMIT = Duration.ofSeconds(60);
+
+  /** For what may lag behind a call, such as a background write or closing a socket. */
+  static final Duration GRACE = Duration.ofSeconds(20);
+
+  private Waits() {}
+
+  /** Returns whether the condition came true in time. */
+  static boolean within(Duration limit, Callable<Boolean> condition) {
+    try {
+      await()
+          .dontCatchUncaughtExceptions()
+          .pollInSameThread()
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofMillis(3))
+          .atMost(limit)
+          .until(condition);
+      return true;
+    } catch (ConditionTimeoutException e) {
+      return false;
+    }
+  }
+
+  /** Repeats an attempt of the test's own until it returns true instead of throwing. */
+  static void retry(String goal, Callable<Boolean> attempt) {
+    await(goal)
+        .dontCatchUncaughtExceptions()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(10))
+        .ignoreExceptions()
+        .atMost(LIMIT)
+        .until(attempt);
+  }
+}

@@ -1,0 +1,15 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/**
+ * Runs random schedules with and without Paddock, and judges what the application saw.
+ *
+ * <p>A seed gives an {@code Application} and a {@code Schedule}. The {@code Runner} plays the
+ * schedule and records a {@code History}, which each {@code Invariant} checks. The tests use only
+ * properties, Spring's API and Redis.
+ */
+@NullMarked
+package dev.paddock.spring.boot.differential;
+
+import org.jspecify.annotations.NullMarked;
