@@ -109,7 +109,15 @@ public final class Outcome {
   }
 
   RuntimeException toException() {
-    return failure == null ? new UnstoredResult(this) : new Failure(this, original(failure));
+    return failure == null || isCancellation()
+        ? new UnstoredResult(this)
+        : new Failure(this, original(failure));
+  }
+
+  /** A caller that gives up says nothing about the source, so it starts no failure backoff. */
+  boolean isCancellation() {
+    return failure != null
+        && NestedExceptionUtils.getMostSpecificCause(failure) instanceof CancellationException;
   }
 
   boolean isFailure() {
@@ -134,7 +142,7 @@ public final class Outcome {
     }
     Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
     return !Caller.isSecurityType(original(failure).getClass())
-        && !(root instanceof CancellationException)
+        && !isCancellation()
         && !(root instanceof InterruptedException);
   }
 

@@ -246,7 +246,9 @@ public final class SharedLoad {
       attempts = Outcome.UNAVAILABLE.equals(unstored.result()) ? ATTEMPTS : attempts + 1;
       return null;
     }
-    if (outcome.isFailure() && !entry.configuration().coolDown().isZero()) {
+    if (outcome.isFailure()
+        && !outcome.isCancellation()
+        && !entry.configuration().coolDown().isZero()) {
       return new SimpleValueWrapper(outcome.get());
     }
     // After a failure the next load may well succeed, and then it serves everybody.
