@@ -24,6 +24,8 @@ final class SchedulesIT {
     "6, two instances on Jedis",
     "167, a load that runs across the commit of an eviction",
     "1747, a reactive put after a clear",
+    "511, a cancelled load with a failure backoff",
+    "840, a subscription on Jedis when the application stops",
     "4491, open-in-view with a small pool and a load limit",
     "7557, failing and cancelled futures with a failure backoff",
     "17059, a put and a read while Redis stalls",

@@ -12,6 +12,7 @@ import dev.paddock.spring.boot.internal.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,7 +22,6 @@ import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
-import org.springframework.context.Lifecycle;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.util.ConcurrentReferenceHashMap;
@@ -118,9 +118,10 @@ public final class Adoption implements AutoCloseable {
 
   /** Returns null while the writer has to work as it does without Paddock. */
   private @Nullable WriterBinding bindAgain(RedisCacheWriter writer, Object owner) {
-    if (closed || isStopped(factoryOf(writer)) || !lock.tryLock()) {
+    if (closed || FactoryStores.isStopped(factoryOf(writer))) {
       return null;
     }
+    lock.lock();
     try {
       return closed ? null : bind(writer, owner);
     } catch (RuntimeException e) {
@@ -139,14 +140,10 @@ public final class Adoption implements AutoCloseable {
             () -> new IllegalStateException("it holds no RedisConnectionFactory or RedisTemplate"));
   }
 
-  private static boolean isStopped(RedisConnectionFactory factory) {
-    return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
-  }
-
   /** Applications that rebuild their factory at runtime would otherwise pile up engines. */
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
-      if (isStopped(store.factory()) && !store.outbox().isRecording()) {
+      if (FactoryStores.isStopped(store.factory()) && !store.outbox().isRecording()) {
         stores.remove(store.factory());
         store.close();
       }

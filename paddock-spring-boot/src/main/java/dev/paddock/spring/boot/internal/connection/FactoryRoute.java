@@ -55,16 +55,27 @@ public final class FactoryRoute {
   private final Set<Command<?>> unanswered = ConcurrentHashMap.newKeySet();
   private final Map<ByteBuffer, CompletableFuture<?>> lastOnPool = new ConcurrentHashMap<>();
   private final AtomicInteger blockedCallers = new AtomicInteger();
+  private final FactorySubscriptions subscriptions;
   private volatile boolean reactive;
   private volatile long lastReplyNanos = System.nanoTime();
 
   public FactoryRoute(RedisConnectionFactory factory) {
     this.factory = factory;
+    this.subscriptions = new FactorySubscriptions(factory);
     this.anyThread = FactoryStores.isStandard(factory);
   }
 
   public RedisConnectionFactory factory() {
     return factory;
+  }
+
+  FactorySubscriptions subscriptions() {
+    return subscriptions;
+  }
+
+  /** A stopped application must hold no connection, or it cannot be checkpointed. */
+  public void setPaused(boolean paused) {
+    subscriptions.setPaused(paused);
   }
 
   /** Notes that the application's cache writes in the background. */
@@ -138,6 +149,7 @@ public final class FactoryRoute {
   }
 
   public void close() {
+    subscriptions.close();
     workers.shutdown();
     workers.getQueue().clear();
   }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.Lifecycle;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
@@ -68,6 +69,10 @@ public final class FactoryStores {
     return isA(JEDIS, factory)
         ? ((JedisConnectionFactory) target).getStandaloneConfiguration()
         : null;
+  }
+
+  public static boolean isStopped(RedisConnectionFactory factory) {
+    return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
   }
 
   /** Compares names, because the client may be missing. */

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,9 @@ final class FactorySubscriptions {
   private final ThreadPoolExecutor control = Workers.pool("paddock-subscribe-", 1, 1);
   private final ThreadPoolExecutor readers = Workers.pool("paddock-messages-", 2, 1);
   private final Map<ByteBuffer, Set<Subscriber>> wanted = new ConcurrentHashMap<>();
+  private final AtomicBoolean checking = new AtomicBoolean();
   private volatile boolean closed;
+  private volatile boolean paused;
 
   /** Confined to the control thread. */
   private @Nullable Session session;
@@ -106,11 +109,24 @@ final class FactorySubscriptions {
     readers.shutdown();
   }
 
+  /** Gives the connection back while the application is stopped. Waiters poll meanwhile. */
+  void setPaused(boolean on) {
+    paused = on;
+    changed();
+  }
+
   private void changed() {
     control.execute(this::update);
   }
 
   private void update() {
+    if (paused || FactoryStores.isStopped(factory)) {
+      endSession();
+      wanted.values().forEach(all -> all.forEach(each -> each.ready.complete(false)));
+      checkLater();
+      return;
+    }
+    checkLater();
     Set<ByteBuffer> channels = closed ? Set.of() : Set.copyOf(wanted.keySet());
     if (channels.isEmpty()) {
       endWhenIdle();
@@ -129,7 +145,6 @@ final class FactorySubscriptions {
       log.debug("Cannot subscribe to Redis; waiters poll instead", e);
       endSession();
       wanted.values().forEach(all -> all.forEach(each -> each.ready.complete(false)));
-      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, control).execute(this::update);
     }
   }
 
@@ -144,8 +159,18 @@ final class FactorySubscriptions {
       endSession();
     } else if (since == null) {
       idleSinceNanos = now;
-      CompletableFuture.delayedExecutor(LINGER.toMillis(), TimeUnit.MILLISECONDS, control)
-          .execute(this::update);
+    }
+  }
+
+  /** Retries, ends an idle session, and notices a stopped factory, which leaves Jedis's open. */
+  private void checkLater() {
+    if (!closed && (session != null || !wanted.isEmpty()) && checking.compareAndSet(false, true)) {
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run)
+          .execute(
+              () -> {
+                checking.set(false);
+                changed();
+              });
     }
   }
 

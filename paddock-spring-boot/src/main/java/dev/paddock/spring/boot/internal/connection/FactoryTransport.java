@@ -44,7 +44,6 @@ public final class FactoryTransport implements RedisTransport {
           "^(?:ERR|NO[A-Z]+|WRONG[A-Z]+|OOM|READONLY|BUSY|LOADING|MISCONF|[A-Z]+DOWN|TRYAGAIN|CROSSSLOT) .*");
 
   private final FactoryRoute route;
-  private final FactorySubscriptions subscriptions;
   private final boolean ownsRoute;
 
   public FactoryTransport(RedisConnectionFactory factory) {
@@ -54,7 +53,6 @@ public final class FactoryTransport implements RedisTransport {
   public FactoryTransport(FactoryRoute route, boolean ownsRoute) {
     this.route = route;
     this.ownsRoute = ownsRoute;
-    this.subscriptions = new FactorySubscriptions(route.factory());
   }
 
   @Override
@@ -120,12 +118,11 @@ public final class FactoryTransport implements RedisTransport {
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return subscriptions.subscribe(channel, onMessage);
+    return route.subscriptions().subscribe(channel, onMessage);
   }
 
   @Override
   public void close() {
-    subscriptions.close();
     if (ownsRoute) {
       route.close();
     }

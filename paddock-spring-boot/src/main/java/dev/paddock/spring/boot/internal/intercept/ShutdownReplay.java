@@ -35,6 +35,7 @@ public final class ShutdownReplay implements SmartLifecycle {
   @Override
   public void start() {
     running = true;
+    Protection.adoptedStores(beans).forEach(store -> store.route().setPaused(false));
   }
 
   @Override
@@ -45,6 +46,7 @@ public final class ShutdownReplay implements SmartLifecycle {
   @Override
   public void stop() {
     running = false;
+    Protection.adoptedStores(beans).forEach(store -> store.route().setPaused(true));
     CompletableFuture<?>[] replays =
         Protection.engines(beans).stream()
             .map(engine -> Workers.start(() -> flush(engine)))
