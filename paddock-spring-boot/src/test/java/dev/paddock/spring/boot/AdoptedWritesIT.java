@@ -1,0 +1,221 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import static dev.paddock.spring.boot.Instance.ADOPTED;
+import static dev.paddock.spring.boot.Instance.eventually;
+import static dev.paddock.spring.boot.Library.later;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cache.Cache;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheManager;
+
+/** The order of an adopted cache's loads, puts, evictions and clears. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class AdoptedWritesIT {
+  private static final String CLIENT = "spring.data.redis.client-type=";
+
+  private final RedisServerProcess redis = RedisServerProcess.start();
+  private final List<Instance> started = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    started.forEach(Instance::close);
+    redis.close();
+  }
+
+  private Instance start(String... properties) {
+    Instance instance =
+        new Instance(
+            redis.port(),
+            context -> {
+              TestPropertyValues.of(ADOPTED).applyTo(context);
+              context.register(LenientErrors.class);
+            },
+            properties);
+    started.add(instance);
+    return instance;
+  }
+
+  private List<?> keys(String pattern) {
+    return (List<?>) redis.console().command("KEYS", pattern);
+  }
+
+  private static String cached(Instance instance, String key) {
+    return instance.cache("books").get(key, String.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void methodThatChangesItsOwnKey_isCached_unlessAnotherCallerChangesItToo(String client) {
+    Instance app = start(CLIENT + client);
+    Library library = app.library;
+    List<Consumer<String>> changes =
+        List.of(
+            library::evict,
+            id -> library.evictAll(),
+            id -> library.save(id, "put"),
+            id -> app.cache("books").invalidate(),
+            id -> Instance.TRANSACTION.executeWithoutResult(status -> library.evict(id)));
+    for (Consumer<String> change : changes) {
+      String own = UUID.randomUUID().toString();
+      library.find(
+          own,
+          () -> {
+            change.accept(own);
+            return "loaded";
+          });
+      eventually(() -> "loaded".equals(cached(app, own)));
+
+      String contested = UUID.randomUUID().toString();
+      library.find(
+          contested,
+          () -> {
+            later(() -> app.cache("books").evictIfPresent(contested)).join();
+            change.accept(contested);
+            return "old";
+          });
+      assertThat(library.find(contested, () -> "new")).isIn("new", "put");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lettuce, false", "lettuce, true", "jedis, false", "jedis, true"})
+  void evictionInATransaction_fencesLoadsThatBeganBeforeTheCommit(String client, boolean all) {
+    Instance writer = start(CLIENT + client);
+    Instance reader = start(CLIENT + client);
+    HeldQuery old = new HeldQuery(() -> "old");
+
+    var load =
+        Instance.TRANSACTION.execute(
+            status -> {
+              assertThat(
+                      all
+                          ? writer.cache("books").invalidate()
+                          : writer.cache("books").evictIfPresent("1"))
+                  .isFalse();
+              writer.library.save("2", "put");
+              var started = later(() -> reader.library.find("1", old));
+              old.awaitRuns(1);
+              return started;
+            });
+
+    assertThat(writer.library.find("1", () -> "new")).isEqualTo("new");
+    old.release();
+    assertThat(load.join()).isEqualTo("old");
+    assertThat(reader.library.find("1", () -> "new")).isEqualTo("new");
+    assertThat(cached(reader, "2")).isEqualTo("put");
+  }
+
+  @Test
+  void commitThatComesLate_isStillCached_andStillFenced() {
+    Instance app = start();
+    app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
+
+    Instance.TRANSACTION.executeWithoutResult(
+        status -> {
+          app.library.find("kept", () -> "loaded");
+          app.library.find("evicted", () -> "old");
+          // This waiter gets the key once the transaction has stood aside.
+          later(() -> app.library.unless("evicted", () -> null)).join();
+          later(() -> app.cache("books").evictIfPresent("evicted")).join();
+        });
+
+    eventually(() -> "loaded".equals(cached(app, "kept")));
+    assertThat(app.library.find("evicted", () -> "new")).isEqualTo("new");
+  }
+
+  @Test
+  void putAfterALongClear_isReadableAndSurvives_andNoClearedValueIsRead() {
+    Instance app = start();
+    Cache books = app.cache("books");
+    books.put("old", "old");
+    eventually(() -> !keys("books::old").isEmpty());
+    redis
+        .console()
+        .command("EVAL", "for i = 1, 30000 do redis.call('SET', 'books::' .. i, 'x') end", "0");
+
+    books.clear();
+    books.put("7", "put");
+
+    assertThat(cached(app, "old")).isNull();
+    assertThat(cached(app, "7")).isEqualTo("put");
+    eventually(() -> redis.console().command("DBSIZE").equals(1L));
+    assertThat(cached(app, "7")).isEqualTo("put");
+  }
+
+  @Test
+  void clearOfAPattern_leavesOtherKeysReadable() {
+    RedisCache books = (RedisCache) start().cache("books");
+    books.put("1-eu", "eu");
+    books.put("1-us", "us");
+
+    books.clear("*-eu");
+
+    assertThat(books.get("1-us", String.class)).isEqualTo("us");
+    assertThat(books.get("1-eu")).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void replayOfARefusedClear_removesOnlyOlderValues(String client) {
+    Instance app = start(CLIENT + client);
+    Cache books = app.cache("books");
+    books.put("old", "old");
+    eventually(() -> !keys("books::old").isEmpty());
+    redis.console().command("ACL", "SETUSER", "default", "-keys", "-scan");
+
+    app.library.evictAll();
+    books.put("new", "put");
+    eventually(() -> PaddockHealth.of(app.context.getBeanFactory()).toString().contains("QUEUED"));
+    assertThat(cached(app, "new")).isEqualTo("put");
+
+    redis.console().command("ACL", "SETUSER", "default", "+scan");
+    eventually(() -> redis.console().command("EXISTS", "books::old").equals(0L));
+    assertThat(cached(app, "new")).isEqualTo("put");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {ADOPTED, "spring.data.redis.client-type=jedis"})
+  void absentRows_leaveNoKeys(String setting) {
+    Library library = start(setting).library;
+
+    IntStream.range(0, 50).forEach(id -> library.unless(String.valueOf(id % 10), () -> null));
+
+    eventually(() -> keys("*").isEmpty());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SYNC", "SYNC_FUTURE", "SYNC_MONO"})
+  void unreadableValue_underSync_isReplacedByOneLoad(Library.Shape shape) {
+    Instance app = start();
+    redis.console().command("SET", "books::1", "from an older release");
+    HeldQuery query = new HeldQuery(() -> "Tides");
+
+    var calls = Instance.herd(4, library -> shape.read(library, "1", query), app);
+    query.release();
+
+    assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
+    assertThat(shape.read(app.library, "1", query)).isEqualTo("Tides");
+    assertThat(query.runs()).isEqualTo(1);
+  }
+}
