@@ -6,12 +6,13 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
-import dev.paddock.StoreException;
+import dev.paddock.PaddockException;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
 import dev.paddock.spring.boot.internal.lock.LeasedScopes;
+import dev.paddock.spring.boot.internal.lock.LockNames;
+import dev.paddock.spring.boot.internal.lock.TimedLease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -21,11 +22,21 @@ import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
+import org.apache.commons.logging.LogFactory;
 
 /**
  * A ShedLock provider on any lease store. Declare it as the application's {@code LockProvider}
- * bean. Jobs can read their fencing token from {@link CurrentLease}. Thread-safe; needs {@code
- * shedlock-core}.
+ * bean:
+ *
+ * <pre>{@code
+ * LockProvider lockProvider(LeaseLock leases) {
+ *   return new PaddockLockProvider(leases);
+ * }
+ * }</pre>
+ *
+ * <p>Jobs can read their fencing token from {@link CurrentLease}. Durations are capped at 365 days.
+ * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now. A
+ * store failure throws {@link LockException}. Thread-safe; needs {@code shedlock-core}.
  */
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;
@@ -53,45 +64,73 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
 
   @Override
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
+    Term term = Term.of(configuration);
     LeaseOptions options =
-        LeasedMethod.loggingLoss()
-            .portableLeaseTime(until(configuration.getLockAtMostUntil()).plusMillis(1));
+        LeasedMethod.loggingLoss().portableLeaseTime(TimedLease.leaseTime(until(term.end())));
     try {
       return leases
-          .tryAcquire(prefix + configuration.getName(), options)
-          .map(lease -> new Held(lease, LeasedScopes.enter(lease), configuration));
-    } catch (StoreException e) {
+          .tryAcquire(LockNames.leaseName(prefix + configuration.getName()), options)
+          .map(
+              lease ->
+                  new Held(
+                      TimedLease.start(lease, until(term.end())),
+                      LeasedScopes.enter(lease)::exit,
+                      configuration,
+                      term));
+    } catch (PaddockException e) {
       throw new LockException("Cannot acquire lock " + configuration.getName(), e);
     }
   }
 
   private static Duration until(Instant end) {
     Duration left = Duration.between(ClockProvider.now(), end);
-    return left.isNegative() ? Duration.ZERO : left;
+    return left.isNegative() ? Duration.ZERO : TimedLease.capped(left);
+  }
+
+  /** When a lock ends at the earliest and at the latest. */
+  private record Term(Instant earliestEnd, Instant end) {
+    static Term of(LockConfiguration configuration) {
+      Duration atLeast = TimedLease.capped(configuration.getLockAtLeastFor());
+      Duration atMost = TimedLease.capped(configuration.getLockAtMostFor());
+      if (!atLeast.equals(configuration.getLockAtLeastFor())) {
+        LogFactory.getLog(PaddockLockProvider.class)
+            .warn("lockAtLeastFor of lock " + configuration.getName() + " is capped at 365 days");
+      }
+      // ShedLock's instants overflow for a duration such as ChronoUnit.FOREVER.
+      if (atMost.equals(configuration.getLockAtMostFor())
+          && !until(configuration.getLockAtMostUntil()).isZero()) {
+        return new Term(configuration.getLockAtLeastUntil(), configuration.getLockAtMostUntil());
+      }
+      Instant now = ClockProvider.now();
+      return new Term(now.plus(atLeast), now.plus(atMost));
+    }
   }
 
   private static final class Held extends AbstractSimpleLock {
-    private final Lease lease;
-    private final LeasedScopes.Scope scope;
+    private final TimedLease lease;
+    private final Runnable exitScope;
+    private final Term term;
 
-    Held(Lease lease, LeasedScopes.Scope scope, LockConfiguration configuration) {
+    Held(TimedLease lease, Runnable exitScope, LockConfiguration configuration, Term term) {
       super(configuration);
       this.lease = lease;
-      this.scope = scope;
+      this.exitScope = exitScope;
+      this.term = term;
     }
 
     @Override
     protected void doUnlock() {
-      scope.exit();
-      lease.releaseAfter(until(lockConfiguration.getLockAtLeastUntil())).join();
+      exitScope.run();
+      lease.releaseAfter(until(term.earliestEnd())).join();
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration next) {
-      return switch (lease.extend(next.getLockAtMostFor())) {
-        case EXTENDED -> Optional.of(new Held(lease, scope, next));
+      Term nextTerm = Term.of(next);
+      return switch (lease.extend(until(nextTerm.end()))) {
+        case EXTENDED -> Optional.of(new Held(lease, exitScope, next, nextTerm));
         case LOST -> {
-          scope.exit();
+          doUnlock();
           yield Optional.empty();
         }
         case UNKNOWN ->

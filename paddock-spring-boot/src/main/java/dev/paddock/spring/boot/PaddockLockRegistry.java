@@ -6,43 +6,63 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
-import dev.paddock.LeaseOutcome;
-import dev.paddock.PaddockInterruptedException;
-import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.lock.DistributedRegistryLock;
 import dev.paddock.spring.boot.internal.lock.LeasedKey;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
 import dev.paddock.spring.boot.internal.lock.LeasedScopes;
+import dev.paddock.spring.boot.internal.lock.LockNames;
+import dev.paddock.spring.boot.internal.lock.RegistryLock;
+import dev.paddock.spring.boot.internal.lock.RegistrySettings;
+import dev.paddock.spring.boot.internal.lock.TimedLease;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
+import java.util.WeakHashMap;
 import java.util.concurrent.locks.Lock;
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.integration.support.locks.RenewableLockRegistry;
+import org.springframework.scheduling.TaskScheduler;
+import org.springframework.util.ClassUtils;
 
 /**
- * A Spring Integration lock registry on any lease store. Locks are reentrant, owned by a thread,
- * and renewed until unlocked. The owner can read its fencing token from {@link CurrentLease}.
+ * A Spring Integration lock registry on any lease store. Declare it as the application's {@code
+ * LockRegistry} bean:
  *
- * <p>After a lease is lost, re-entering throws {@link CannotAcquireLockException}, as a store
- * failure does, and the last {@code unlock} throws {@link ConcurrentModificationException}.
- * Thread-safe; needs {@code spring-integration-core}.
+ * <pre>{@code
+ * PaddockLockRegistry lockRegistry(LeaseLock leases) {
+ *   return new PaddockLockRegistry(leases, "orders");
+ * }
+ * }</pre>
+ *
+ * <p>Locks are reentrant and owned by a thread, which can read its fencing token from {@link
+ * CurrentLease}. They are renewed until they are unlocked or their thread ends. On Spring
+ * Integration 7 they implement {@code DistributedLock}, and one that is taken with a time to live
+ * expires after it.
+ *
+ * <p>Each re-entry asks the store. After a lease is lost, re-entering throws {@link
+ * CannotAcquireLockException}, as a store failure does, and the last {@code unlock} throws {@link
+ * ConcurrentModificationException}. Unlocking from another thread throws {@link
+ * IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
  */
 @SuppressWarnings("rawtypes") // LockRegistry has no type parameter before Spring Integration 7
-public final class PaddockLockRegistry implements LockRegistry {
-  private static final long WAIT_SLICE_NANOS = TimeUnit.MINUTES.toNanos(1);
+public final class PaddockLockRegistry
+    implements LockRegistry, ExpirableLockRegistry, RenewableLockRegistry {
+  private static final boolean HAS_DISTRIBUTED_LOCK =
+      ClassUtils.isPresent(
+          "org.springframework.integration.support.locks.DistributedLock",
+          PaddockLockRegistry.class.getClassLoader());
 
-  private final LeaseLock leases;
   private final String prefix;
-  private final LeaseOptions options;
-  private final Map<Owner, Hold> holds = new ConcurrentHashMap<>();
+  private final RegistrySettings settings;
+
+  // Each key is the very string that its lock holds, so an entry lasts as long as its lock.
+  private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
+  private volatile boolean renewsAll;
 
   /**
    * Creates a registry with a lease time of 30 seconds.
@@ -59,117 +79,68 @@ public final class PaddockLockRegistry implements LockRegistry {
    *
    * @param leases not closed by the registry
    * @param registryKey leases are named {@code registryKey:lockKey}
-   * @param leaseTime how long a crashed process keeps its locks
+   * @param leaseTime how long a crashed process keeps its locks; capped at 365 days
    */
   public PaddockLockRegistry(LeaseLock leases, String registryKey, Duration leaseTime) {
-    this.leases = requireNonNull(leases, "leases");
     this.prefix = requireNonNull(registryKey, "registryKey") + ":";
-    this.options = LeasedMethod.loggingLoss().portableLeaseTime(leaseTime).renewUntilReleased();
+    this.settings =
+        new RegistrySettings(
+            requireNonNull(leases, "leases"),
+            LeasedMethod.loggingLoss()
+                .portableLeaseTime(TimedLease.capped(requireNonNull(leaseTime, "leaseTime"))),
+            () -> renewsAll,
+            lease -> LeasedScopes.enter(lease)::exit);
   }
 
   @Override
   public Lock obtain(Object lockKey) {
-    return new NamedLock(prefix + LeasedKey.text(requireNonNull(lockKey, "lockKey")));
+    return lock(lockKey);
   }
 
-  private record Owner(String name, Thread thread) {}
-
-  private record Hold(Lease lease, LeasedScopes.Scope scope, int count) {
-    Hold plus(int change) {
-      return new Hold(lease, scope, count + change);
+  private RegistryLock lock(Object lockKey) {
+    String name = LockNames.leaseName(prefix + LeasedKey.text(requireNonNull(lockKey, "lockKey")));
+    synchronized (locks) {
+      WeakReference<RegistryLock> known = locks.get(name);
+      RegistryLock lock = known == null ? null : known.get();
+      if (lock == null) {
+        lock =
+            HAS_DISTRIBUTED_LOCK
+                ? DistributedRegistryLock.create(name, settings)
+                : new RegistryLock(name, settings);
+        locks.remove(name);
+        locks.put(name, new WeakReference<>(lock));
+      }
+      return lock;
     }
   }
 
-  private final class NamedLock implements Lock {
-    private final String name;
+  /** Does nothing, because the registry forgets a lock once it is neither held nor referenced. */
+  @Override
+  public void expireUnusedOlderThan(long age) {}
 
-    NamedLock(String name) {
-      this.name = name;
-    }
+  /**
+   * Extends the current thread's lock to the registry's lease time. Never shortens it.
+   *
+   * @throws IllegalStateException if this thread does not hold the lock, or the store is down
+   */
+  @Override
+  public void renewLock(Object lockKey) {
+    lock(lockKey).renew(null);
+  }
 
-    @Override
-    public void lock() {
-      acquire(Long.MAX_VALUE, false);
-    }
+  /**
+   * Extends the current thread's lock to a time to live. Never shortens it.
+   *
+   * @throws IllegalStateException if this thread does not hold the lock, or the store is down
+   */
+  @Override
+  public void renewLock(Object lockKey, Duration ttl) {
+    lock(lockKey).renew(requireNonNull(ttl, "ttl"));
+  }
 
-    @Override
-    public void lockInterruptibly() throws InterruptedException {
-      var unused = tryLock(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-    }
-
-    @Override
-    public boolean tryLock() {
-      return acquire(0, false);
-    }
-
-    @Override
-    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-      if (Thread.interrupted()) {
-        throw new InterruptedException();
-      }
-      try {
-        return acquire(Math.max(0, unit.toNanos(time)), true);
-      } catch (PaddockInterruptedException e) {
-        Thread.interrupted();
-        throw new InterruptedException(e.getMessage());
-      }
-    }
-
-    private boolean acquire(long waitNanos, boolean interruptibly) {
-      Owner owner = new Owner(name, Thread.currentThread());
-      Hold hold = holds.get(owner);
-      if (hold != null) {
-        if (!hold.lease().isValid()) {
-          throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
-        }
-        holds.put(owner, hold.plus(1));
-        return true;
-      }
-      long left = waitNanos;
-      do {
-        Optional<Lease> lease = request(Math.min(left, WAIT_SLICE_NANOS), interruptibly);
-        if (lease.isPresent()) {
-          holds.put(owner, new Hold(lease.get(), LeasedScopes.enter(lease.get()), 1));
-          return true;
-        }
-        left -= WAIT_SLICE_NANOS;
-      } while (left > 0);
-      return false;
-    }
-
-    private Optional<Lease> request(long waitNanos, boolean interruptibly) {
-      LeaseOptions waiting = options.waitTime(Duration.ofNanos(waitNanos));
-      try {
-        return interruptibly
-            ? leases.tryAcquire(name, waiting)
-            : leases.tryAcquireAsync(name, waiting).join();
-      } catch (StoreException | CompletionException e) {
-        throw new CannotAcquireLockException("Cannot acquire lock " + name, e);
-      }
-    }
-
-    @Override
-    public void unlock() {
-      Owner owner = new Owner(name, Thread.currentThread());
-      Hold hold = holds.remove(owner);
-      if (hold == null) {
-        throw new IllegalMonitorStateException("This thread does not hold lock " + name);
-      }
-      if (hold.count() > 1) {
-        holds.put(owner, hold.plus(-1));
-        return;
-      }
-      hold.scope().exit();
-      LeaseOutcome outcome = hold.lease().release();
-      if (outcome == LeaseOutcome.LOST || outcome == LeaseOutcome.EXPIRED) {
-        throw new ConcurrentModificationException(
-            "Lock " + name + " was lost before it was unlocked");
-      }
-    }
-
-    @Override
-    public Condition newCondition() {
-      throw new UnsupportedOperationException("Distributed locks have no conditions");
-    }
+  /** Turns on renewal for locks with a time to live. It runs on Paddock's own timer. */
+  @Override
+  public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {
+    renewsAll = true;
   }
 }

@@ -1,0 +1,46 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
+/** Turns any lock name into a valid lease name. All processes and releases must agree on it. */
+public final class LockNames {
+  private static final int MAX_LENGTH = 200;
+  private static final int READABLE_LENGTH = 100;
+
+  private LockNames() {}
+
+  /** Returns a valid name unchanged, and otherwise its beginning followed by its SHA-256. */
+  public static String leaseName(String name) {
+    if (name.length() <= MAX_LENGTH && name.codePoints().allMatch(LockNames::isAllowed)) {
+      return name;
+    }
+    StringBuilder shortened = new StringBuilder();
+    name.substring(0, Math.min(name.length(), READABLE_LENGTH))
+        .codePoints()
+        .forEach(c -> shortened.appendCodePoint(isAllowed(c) ? c : '_'));
+    return shortened.append('#').append(sha256(name)).toString();
+  }
+
+  private static boolean isAllowed(int codePoint) {
+    return !Character.isISOControl(codePoint)
+        && Character.getType(codePoint) != Character.SURROGATE;
+  }
+
+  private static String sha256(String name) {
+    // A charset would replace unpaired surrogates, and so merge different names.
+    ByteBuffer chars = ByteBuffer.allocate(2 * name.length());
+    chars.asCharBuffer().put(name);
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(chars.array()));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has SHA-256", e);
+    }
+  }
+}

@@ -1,0 +1,285 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.ExtensionOutcome;
+import dev.paddock.Lease;
+import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseOutcome;
+import dev.paddock.PaddockException;
+import dev.paddock.PaddockInterruptedException;
+import java.time.Duration;
+import java.util.ConcurrentModificationException;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.CannotAcquireLockException;
+
+/**
+ * A reentrant, thread-owned lock on a lease. A registry has one instance per name, which keeps the
+ * threads of this process apart even after the lease was lost.
+ */
+public class RegistryLock implements Lock {
+  private static final Log log = LogFactory.getLog(RegistryLock.class);
+  private static final long WAIT_SLICE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Duration OWNER_CHECK = Duration.ofSeconds(1);
+
+  private final String name;
+  private final RegistrySettings settings;
+  private final AtomicReference<@Nullable Hold> current = new AtomicReference<>();
+
+  public RegistryLock(String name, RegistrySettings settings) {
+    this.name = name;
+    this.settings = settings;
+  }
+
+  @Override
+  public void lock() {
+    acquireUninterruptibly(Long.MAX_VALUE, null);
+  }
+
+  public void lock(Duration ttl) {
+    acquireUninterruptibly(Long.MAX_VALUE, checked(ttl));
+  }
+
+  @Override
+  public void lockInterruptibly() throws InterruptedException {
+    acquire(Long.MAX_VALUE, null, true);
+  }
+
+  @Override
+  public boolean tryLock() {
+    return acquireUninterruptibly(0, null);
+  }
+
+  @Override
+  public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+    return acquire(Math.max(0, unit.toNanos(time)), null, true);
+  }
+
+  public boolean tryLock(Duration waitTime, Duration ttl) throws InterruptedException {
+    return acquire(Math.max(0, TimeUnit.NANOSECONDS.convert(waitTime)), checked(ttl), true);
+  }
+
+  private static Duration checked(Duration ttl) {
+    if (requireNonNull(ttl, "ttl").isNegative() || ttl.isZero()) {
+      throw new IllegalArgumentException("ttl must be positive, is " + ttl);
+    }
+    return ttl;
+  }
+
+  private boolean acquireUninterruptibly(long waitNanos, @Nullable Duration ttl) {
+    boolean interrupted = false;
+    try {
+      while (true) {
+        try {
+          return acquire(waitNanos, ttl, false);
+        } catch (InterruptedException e) {
+          interrupted = true;
+        }
+      }
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private boolean acquire(long waitNanos, @Nullable Duration ttl, boolean interruptibly)
+      throws InterruptedException {
+    if (interruptibly && Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    Hold own = ownHold();
+    if (own != null && own.renew(ttl) != ExtensionOutcome.LOST) {
+      own.count++;
+      return true;
+    }
+    if (own != null && own.timed == null) {
+      // After false, LockRegistryLeaderInitiator would step down without unlocking.
+      throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
+    }
+    Duration expiry = settings.renewsAll().getAsBoolean() ? null : ttl;
+    LeaseOptions options =
+        ttl == null
+            ? settings.options()
+            : settings.options().portableLeaseTime(TimedLease.leaseTime(ttl));
+    options = expiry == null ? options.renewUntilReleased() : options;
+    long start = System.nanoTime();
+    long left = waitNanos;
+    do {
+      Optional<Lease> lease = request(options, Math.min(left, WAIT_SLICE_NANOS), interruptibly);
+      if (lease.isPresent()) {
+        Hold hold = new Hold(lease.get(), expiry, own);
+        Hold other = current.compareAndExchange(own, hold);
+        if (other == own) {
+          hold.begin(own);
+          return true;
+        }
+        // Another thread here has lost its lease, but is still in its critical section.
+        hold.release();
+        if (other != null) {
+          var unused =
+              other.ended.await(waitNanos - (System.nanoTime() - start), TimeUnit.NANOSECONDS);
+        }
+      }
+      left = waitNanos - (System.nanoTime() - start);
+    } while (left > 0);
+    return false;
+  }
+
+  private Optional<Lease> request(LeaseOptions options, long waitNanos, boolean interruptibly)
+      throws InterruptedException {
+    LeaseOptions waiting = options.waitTime(Duration.ofNanos(waitNanos));
+    try {
+      return interruptibly
+          ? settings.leases().tryAcquire(name, waiting)
+          : settings.leases().tryAcquireAsync(name, waiting).join();
+    } catch (PaddockInterruptedException e) {
+      Thread.interrupted();
+      throw new InterruptedException(e.getMessage());
+    } catch (PaddockException e) {
+      throw new CannotAcquireLockException("Cannot acquire lock " + name, e);
+    } catch (CompletionException e) {
+      throw new CannotAcquireLockException("Cannot acquire lock " + name, e.getCause());
+    }
+  }
+
+  private @Nullable Hold ownHold() {
+    Hold hold = current.get();
+    return hold != null && hold.thread.equals(Thread.currentThread()) ? hold : null;
+  }
+
+  /** Extends the current thread's lock; by the registry's lease time if the argument is null. */
+  public void renew(@Nullable Duration ttl) {
+    Hold hold = ownHold();
+    if (hold == null) {
+      throw new IllegalStateException("Cannot renew lock " + name + ": not held by this thread");
+    }
+    ExtensionOutcome outcome = hold.renew(ttl == null ? null : checked(ttl));
+    if (outcome != ExtensionOutcome.EXTENDED) {
+      throw new IllegalStateException(
+          "Cannot renew lock "
+              + name
+              + (outcome == ExtensionOutcome.LOST
+                  ? ": it was lost"
+                  : ": no answer from the store"));
+    }
+  }
+
+  @Override
+  public void unlock() {
+    Hold hold = ownHold();
+    if (hold == null) {
+      throw new IllegalMonitorStateException("This thread does not hold lock " + name);
+    }
+    if (--hold.count > 0) {
+      return;
+    }
+    hold.end();
+    LeaseOutcome outcome = hold.release();
+    if (hold.lapsed || outcome == LeaseOutcome.LOST || outcome == LeaseOutcome.EXPIRED) {
+      throw new ConcurrentModificationException(
+          "Lock " + name + " was lost before it was unlocked");
+    }
+  }
+
+  @Override
+  public Condition newCondition() {
+    throw new UnsupportedOperationException("Distributed locks have no conditions");
+  }
+
+  @Override
+  public String toString() {
+    return "Lock[" + name + "]";
+  }
+
+  /** One thread's ownership. Its timer keeps the lock reachable while it is held. */
+  private final class Hold {
+    final Thread thread = Thread.currentThread();
+    final CountDownLatch ended = new CountDownLatch(1);
+    final Lease lease;
+    final @Nullable TimedLease timed;
+
+    /** Whether the thread entered again after its time to live was over. */
+    final boolean lapsed;
+
+    int count;
+    private Runnable exit = () -> {};
+    private volatile @Nullable Future<?> ownerCheck;
+
+    Hold(Lease lease, @Nullable Duration ttl, @Nullable Hold expired) {
+      this.lease = lease;
+      this.timed = ttl == null ? null : TimedLease.start(lease, ttl);
+      this.lapsed = expired != null;
+      this.count = expired == null ? 1 : expired.count + 1;
+    }
+
+    void begin(@Nullable Hold expired) {
+      if (expired != null) {
+        expired.end();
+        expired.release();
+      }
+      exit = settings.enter().apply(lease);
+      checkOwner();
+    }
+
+    /** Asks the store, and never shortens the lock. UNKNOWN means that it is valid by the clock. */
+    ExtensionOutcome renew(@Nullable Duration ttl) {
+      Duration time = ttl == null ? settings.options().leaseTime() : ttl;
+      ExtensionOutcome outcome;
+      if (timed == null) {
+        outcome =
+            (ttl == null ? lease.extendAsync() : lease.extendAsync(TimedLease.leaseTime(time)))
+                .join();
+      } else {
+        Duration left = timed.remaining();
+        outcome = timed.extend(time.compareTo(left) > 0 ? time : left);
+      }
+      return lease.isValid() ? outcome : ExtensionOutcome.LOST;
+    }
+
+    private void checkOwner() {
+      if (ended.getCount() == 0) {
+        return;
+      }
+      if (thread.isAlive()) {
+        ownerCheck = Timers.after(OWNER_CHECK, this::checkOwner);
+        return;
+      }
+      end();
+      if (timed == null) {
+        log.warn(
+            "Thread " + thread.getName() + " ended without unlocking " + name + "; it will expire");
+        // Not released now, since work that the thread started may still rely on the lock.
+        var unused = lease.releaseAfter(TimedLease.capped(lease.remaining()));
+      }
+    }
+
+    void end() {
+      current.compareAndSet(this, null);
+      ended.countDown();
+      exit.run();
+      Future<?> check = ownerCheck;
+      if (check != null) {
+        check.cancel(false);
+      }
+    }
+
+    LeaseOutcome release() {
+      return timed == null ? lease.release() : timed.releaseAfter(Duration.ZERO).join();
+    }
+  }
+}

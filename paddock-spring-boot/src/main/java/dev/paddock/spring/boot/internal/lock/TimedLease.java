@@ -1,0 +1,113 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.ExtensionOutcome;
+import dev.paddock.Lease;
+import dev.paddock.LeaseOutcome;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lease that a timer releases when its time to live is over. The lease itself may be longer: a
+ * store has a shortest lease, an extension never shortens one, and a lease that is shorter than a
+ * round trip is never granted. Thread-safe.
+ */
+public final class TimedLease {
+  /** The longest duration that a lease accepts. */
+  public static final Duration LONGEST = Duration.ofDays(365);
+
+  private static final Duration SHORTEST = Duration.ofSeconds(2);
+  private static final Log log = LogFactory.getLog(TimedLease.class);
+
+  private final Lease lease;
+
+  // Guarded by this.
+  private long endNanos;
+  private boolean over;
+  private @Nullable Future<?> timer;
+
+  private TimedLease(Lease lease) {
+    this.lease = lease;
+  }
+
+  /** Starts the timer of a lease that was acquired for {@link #leaseTime}. */
+  public static TimedLease start(Lease lease, Duration timeToLive) {
+    TimedLease timed = new TimedLease(lease);
+    timed.endAt(System.nanoTime() + capped(timeToLive).toNanos());
+    return timed;
+  }
+
+  /** Returns the lease time to request for a time to live. */
+  public static Duration leaseTime(Duration timeToLive) {
+    return timeToLive.compareTo(SHORTEST) < 0 ? SHORTEST : capped(timeToLive);
+  }
+
+  public static Duration capped(Duration duration) {
+    return duration.compareTo(LONGEST) > 0 ? LONGEST : duration;
+  }
+
+  /** Sets a new time to live from now, which may be shorter. Ignores interrupts. */
+  public ExtensionOutcome extend(Duration timeToLive) {
+    long end = System.nanoTime() + capped(timeToLive).toNanos();
+    if (remaining().isZero()) {
+      return ExtensionOutcome.LOST;
+    }
+    ExtensionOutcome outcome = lease.extendAsync(leaseTime(timeToLive)).join();
+    return outcome != ExtensionOutcome.EXTENDED || endAt(end) ? outcome : ExtensionOutcome.LOST;
+  }
+
+  synchronized Duration remaining() {
+    return Duration.ofNanos(over ? 0 : Math.max(0, endNanos - System.nanoTime()));
+  }
+
+  /** Releases the lease, but keeps others out for the delay. */
+  public CompletableFuture<LeaseOutcome> releaseAfter(Duration delay) {
+    boolean expired;
+    synchronized (this) {
+      expired = remaining().isZero();
+      over = true;
+      cancelTimer();
+    }
+    return lease.releaseAfter(delay).thenApply(outcome -> expired ? LeaseOutcome.EXPIRED : outcome);
+  }
+
+  private synchronized boolean endAt(long nanos) {
+    if (over) {
+      return false;
+    }
+    cancelTimer();
+    endNanos = nanos;
+    timer = Timers.after(Duration.ofNanos(nanos - System.nanoTime()), this::expire);
+    return true;
+  }
+
+  private synchronized void cancelTimer() {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+  }
+
+  private void expire() {
+    synchronized (this) {
+      if (over || !remaining().isZero()) {
+        return;
+      }
+      over = true;
+    }
+    // A lease that ran out first has logged that itself.
+    if (lease.isValid()) {
+      log.warn(
+          "Lock \""
+              + lease.name()
+              + "\" expired before it was unlocked; another process may now take it");
+    }
+    var unused = lease.releaseAsync();
+  }
+}

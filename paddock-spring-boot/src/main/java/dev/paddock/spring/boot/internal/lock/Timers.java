@@ -1,0 +1,22 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Uses the JDK's shared timer thread, so that the adapters have no thread to shut down. */
+final class Timers {
+  private Timers() {}
+
+  /** Runs a task that does not block. Cancelling the result frees the timer. */
+  static Future<?> after(Duration delay, Runnable task) {
+    CompletableFuture<Boolean> timer = new CompletableFuture<>();
+    var unused = timer.thenRun(task);
+    return timer.completeOnTimeout(true, delay.toNanos(), TimeUnit.NANOSECONDS);
+  }
+}
