@@ -16,20 +16,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write to Redis that carries a fencing token: one script that any client can send, for the
- * application's own keys.
+ * A write to one of the application's Redis keys that is rejected if its fencing token is stale. It
+ * is a Lua script that any client can send; with Lettuce, use {@code FencedWrites}.
  *
- * <p>Guaranteed: the comparison and the write are one step. A key accepts a token greater than the
- * last one that it accepted, or equal from the same lease, so a holder that was paused past its
- * lease changes nothing once its successor has written. Not guaranteed: anything about writes by
- * other commands, or after a failover, a flush or an eviction that loses the fence; keep what is
- * fenced on another server than the leases if both must not be lost at once.
+ * <pre>{@code
+ * FencedWrite write = FencedWrite.set(key, value, Duration.ofHours(1), lease);
+ * FenceOutcome outcome = FencedWrites.send(connection.async(), write).toCompletableFuture().join();
+ * }</pre>
+ *
+ * <p>The script compares and writes atomically. A key accepts a token greater than its last one, or
+ * the same token from the same lease. A holder that was paused past its lease therefore changes
+ * nothing once its successor has written.
+ *
+ * <p>Other commands can still write the key, and a failover, flush or eviction can lose the fence.
+ * If the fence must survive the loss of a lease, keep the two on different servers.
  *
  * <p>The value is a plain string under its own key. The fence is a hash {@code
- * pdk:fence:{TAG}:<key>} in the same cluster slot, which stays when the value is deleted or runs
- * out: it takes about 150 bytes for each key that was ever written.
+ * pdk:fence:{TAG}:<key>} in the same cluster slot. It stays when the value is deleted or expires,
+ * and takes about 150 bytes for each key that was ever written.
  *
- * <p>Immutable and thread-safe, as long as nobody changes the arrays.
+ * <p>Immutable and thread-safe, as long as the arrays are not modified.
  */
 public final class FencedWrite {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "FENCED_WRITE");
@@ -60,10 +66,10 @@ public final class FencedWrite {
    *
    * @param key the application's key
    * @param value the value
-   * @param timeToLive how long it lives, at least 1 ms; null for ever
-   * @param lease whose token counts; whether it is still valid does not
+   * @param timeToLive at least 1 ms; null for no expiry
+   * @param lease supplies the token, even if it is no longer valid
    * @return the write, to be sent
-   * @throws IllegalArgumentException if the time is shorter
+   * @throws IllegalArgumentException if the time to live is under 1 ms
    */
   public static FencedWrite set(
       byte[] key, byte[] value, @Nullable Duration timeToLive, Lease lease) {
@@ -75,11 +81,11 @@ public final class FencedWrite {
    *
    * @param key the application's key
    * @param value the value
-   * @param timeToLive how long it lives, at least 1 ms; null for ever
+   * @param timeToLive at least 1 ms; null for no expiry
    * @param token the fencing token; at least 1
    * @param uniqueId of the lease that has the token
    * @return the write, to be sent
-   * @throws IllegalArgumentException if the time is shorter, or the token smaller
+   * @throws IllegalArgumentException if the time to live or the token is too small
    */
   public static FencedWrite set(
       byte[] key, byte[] value, @Nullable Duration timeToLive, long token, String uniqueId) {
@@ -99,7 +105,7 @@ public final class FencedWrite {
    * Deletes a value. Its fence stays.
    *
    * @param key the application's key
-   * @param lease whose token counts; whether it is still valid does not
+   * @param lease supplies the token, even if it is no longer valid
    * @return the write, to be sent
    */
   public static FencedWrite delete(byte[] key, Lease lease) {
@@ -108,11 +114,11 @@ public final class FencedWrite {
 
   /**
    * Refuses all tokens up to this one from now on. When changing the lease store, pass {@link
-   * dev.paddock.LeaseLock#tokenFloor} of the new token epoch. Never lowers what is refused.
+   * dev.paddock.LeaseLock#tokenFloor} of the new token epoch. Never lowers the fence.
    *
    * @param key the application's key
    * @param floor the greatest token that is refused; at least 1
-   * @return the write, to be sent; rejected if more is refused already
+   * @return the write, to be sent; rejected if the fence is already higher
    * @throws IllegalArgumentException if it is less than 1
    */
   public static FencedWrite raiseFloor(byte[] key, long floor) {
@@ -129,7 +135,8 @@ public final class FencedWrite {
   }
 
   /**
-   * Returns the script's SHA-1, for {@code EVALSHA}; on {@code NOSCRIPT} send it whole.
+   * Returns the script's SHA-1, for {@code EVALSHA}. In a pipeline or {@code MULTI}, use {@code
+   * EVAL} instead: a retry after {@code NOSCRIPT} would run behind later commands.
    *
    * @return 40 hexadecimal digits
    */
@@ -159,8 +166,8 @@ public final class FencedWrite {
    * Reads the reply.
    *
    * @param reply the two strings that the script answers
-   * @return what the resource says
-   * @throws IllegalArgumentException if it is no reply of this script
+   * @return whether the write was accepted
+   * @throws IllegalArgumentException if the reply is not from this script
    */
   public FenceOutcome outcome(List<byte[]> reply) {
     long token = Digits.wide(args[0]);

@@ -8,7 +8,6 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.FenceOutcome;
 import dev.paddock.redis.FencedWrite;
-import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.async.RedisScriptingAsyncCommands;
 import java.util.List;
@@ -25,29 +24,21 @@ public final class FencedWrites {
   private FencedWrites() {}
 
   /**
-   * Sends a fenced write: by its SHA-1, and whole where the server does not know it.
+   * Sends a fenced write as one {@code EVAL}, which keeps its place in a pipeline or {@code MULTI}.
    *
    * @param commands of a connection with {@link io.lettuce.core.codec.ByteArrayCodec}
    * @param write the write
-   * @return what the resource says; completes exceptionally with what Lettuce does. Without an
-   *     answer the write may have happened; sending it again is safe
+   * @return whether the write was accepted, or Lettuce's exception. Without a reply the write may
+   *     have happened, and sending it again is safe
    */
   public static CompletionStage<FenceOutcome> send(
       RedisScriptingAsyncCommands<byte[], byte[]> commands, FencedWrite write) {
     requireNonNull(commands, "commands");
-    CompletionStage<List<byte[]>> known =
-        commands.evalsha(write.sha1(), ScriptOutputType.MULTI, write.keys(), write.args());
+    // After NOSCRIPT, a second command would run outside the transaction and behind later writes.
+    CompletionStage<List<byte[]>> sent =
+        commands.eval(write.script(), ScriptOutputType.MULTI, write.keys(), write.args());
     CompletableFuture<FenceOutcome> result = new CompletableFuture<>();
-    known.whenComplete(
-        (reply, error) -> {
-          if (cause(error) instanceof RedisNoScriptException) {
-            CompletionStage<List<byte[]>> whole =
-                commands.eval(write.script(), ScriptOutputType.MULTI, write.keys(), write.args());
-            whole.whenComplete((again, failure) -> complete(result, write, again, failure));
-          } else {
-            complete(result, write, reply, error);
-          }
-        });
+    sent.whenComplete((reply, error) -> complete(result, write, reply, error));
     return result;
   }
 

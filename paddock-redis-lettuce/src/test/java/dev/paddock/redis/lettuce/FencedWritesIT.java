@@ -120,6 +120,33 @@ final class FencedWritesIT {
   }
 
   @Test
+  void unknownScript_inATransaction_staysInIt() throws Exception {
+    server.console().command("SCRIPT", "FLUSH");
+    var commands = connection.async();
+    var unused = commands.multi();
+    var outcome =
+        FencedWrites.send(commands, FencedWrite.set(KEY, "draft".getBytes(UTF_8), null, 34, B));
+    var deleted = commands.del(KEY);
+    assertThat(commands.exec().get().size()).isEqualTo(2);
+    assertThat(outcome.toCompletableFuture().join()).isEqualTo(new Accepted(34));
+    assertThat(deleted.get()).isEqualTo(1);
+    assertThat(value()).isEqualTo("(none)");
+  }
+
+  @Test
+  void unknownScript_inAPipeline_keepsItsPlace() throws Exception {
+    server.console().command("SCRIPT", "FLUSH");
+    server.pause();
+    var outcome =
+        FencedWrites.send(
+            connection.async(), FencedWrite.set(KEY, "draft".getBytes(UTF_8), null, 34, B));
+    var deleted = connection.async().del(KEY);
+    server.resume();
+    assertThat(outcome.toCompletableFuture().join()).isEqualTo(new Accepted(34));
+    assertThat(deleted.get()).isEqualTo(1);
+  }
+
+  @Test
   void scriptFlush_betweenWrites_goesUnnoticed() {
     set(33, A, "x");
     server.console().command("SCRIPT", "FLUSH");
