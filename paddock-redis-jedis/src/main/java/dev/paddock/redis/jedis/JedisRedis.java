@@ -14,25 +14,31 @@ import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.RedisClient;
 
 /**
- * Stores in Redis (6.0 or later) or Valkey (7.2 or later), reached through Jedis: blocking sockets
- * for commands, and one more for push hints that is opened when somebody first waits.
+ * Connects Paddock to Redis (6.0 or later) or Valkey (7.2 or later) through Jedis.
  *
- * <p>A thread that calls {@link dev.paddock.Cache#get} reads the value over a socket itself,
- * without another thread in between. Everything else (asynchronous callers, loads, renewals) goes
- * through a few threads of the store's own.
+ * <pre>{@code
+ * JedisStore redis = JedisRedis.connect("redis://localhost");
+ * Paddock paddock = Paddock.newBuilder().store(redis).build();
+ * LeaseLock lock = LeaseLock.newBuilder().store(redis.leases()).build();
+ * }</pre>
  *
- * <p>The factories connect when {@link dev.paddock.Paddock.Builder#build()} opens them, and can be
- * opened more than once. They are thread-safe, and their {@code toString} shows no credentials.
+ * <p>Each method returns a factory, which connects when {@link dev.paddock.Paddock.Builder#build()}
+ * opens it. Factories are reusable and thread-safe, and their {@code toString} shows no
+ * credentials.
  *
- * <p>While Redis is gone, commands that arrive within one command time-out of the loss try to
- * connect again; later ones fail at once, but for one at a time that tries. An interrupt of a
- * thread that reads itself is noticed after the reply, at the latest after the command time-out.
+ * <p>{@link dev.paddock.Cache#get} reads from a pooled connection on the calling thread, and
+ * notices an interrupt only after the reply or the command timeout. Asynchronous calls, loads and
+ * renewals use the store's worker threads. One more connection is opened for pub/sub when it is
+ * needed.
+ *
+ * <p>For one command timeout after a connection is lost, commands try to reconnect. After that they
+ * fail immediately, except for an occasional one that tries to connect.
  */
 public final class JedisRedis {
   private JedisRedis() {}
 
   /**
-   * Makes connections of its own for each store, and closes them with it.
+   * Connects to the server, Sentinels or cluster that a URI names.
    *
    * @param uri {@code redis://user:password@host:6379/0}, or {@code rediss://} for TLS; special
    *     characters of user and password percent-encoded; with the parameters {@code clientName} and
@@ -41,21 +47,20 @@ public final class JedisRedis {
    *     redis-sentinel://host1:26379,host2:26379/0#name} asks Sentinels for the primary of that
    *     name; user and password are the primary's then
    * @return a factory
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message never contains
+   *     credentials
    */
   public static JedisStore connect(String uri) {
     return JedisStore.of(Target.parse(uri));
   }
 
   /**
-   * Makes connections of its own for each store, with an application's settings, and closes them
-   * with it.
+   * Connects to a server or cluster with the application's settings.
    *
    * @param server the server, or a node of a cluster
-   * @param config user, password or their provider, database, TLS and client name; its time-outs do
-   *     not count ({@link dev.paddock.Paddock.Builder#connectTimeout} and {@link
-   *     dev.paddock.Paddock.Builder#commandTimeout} do)
+   * @param config user, password or their provider, database, TLS and client name; {@link
+   *     dev.paddock.Paddock.Builder#connectTimeout} and {@link
+   *     dev.paddock.Paddock.Builder#commandTimeout} replace its timeouts
    * @return a factory
    */
   public static JedisStore connect(HostAndPort server, JedisClientConfig config) {
@@ -65,10 +70,9 @@ public final class JedisRedis {
   }
 
   /**
-   * Makes connections of its own to the primary that Sentinels name, with an application's
-   * settings, and closes them with the store.
+   * Connects to the primary that Sentinels name, with the application's settings.
    *
-   * @param primary what the Sentinels call it
+   * @param primary the primary's name in the Sentinels' configuration
    * @param sentinels at least one of them
    * @param config as for {@link #connect(HostAndPort, JedisClientConfig)}
    * @param sentinelConfig the same for connecting to Sentinels
@@ -90,10 +94,9 @@ public final class JedisRedis {
   }
 
   /**
-   * Makes connections of its own to the nodes of a cluster, with an application's settings, and
-   * closes them with the store.
+   * Connects to a cluster with the application's settings.
    *
-   * @param nodes some of the nodes, from which the others are learned
+   * @param nodes seed nodes
    * @param config as for {@link #connect(HostAndPort, JedisClientConfig)}, without a database
    * @return a factory
    * @throws IllegalArgumentException if there is no node, or a database other than 0
@@ -110,11 +113,10 @@ public final class JedisRedis {
   }
 
   /**
-   * Uses the connections of an application's own client, which is never closed; one of them is kept
-   * for hints while somebody waits.
+   * Borrows connections from the application's client, which Paddock never closes. One of them is
+   * kept for pub/sub while there are subscriptions.
    *
-   * @param client the client; while a connection of it is used here, the command time-out is that
-   *     of Paddock
+   * @param client the client; a borrowed connection uses Paddock's command timeout
    * @return a factory
    */
   public static JedisStore using(RedisClient client) {

@@ -34,10 +34,10 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.util.Pool;
 
 /**
- * Opens stores over Jedis, made by {@link JedisRedis}.
+ * A store factory for Jedis, with its pool limits. Create it with {@link JedisRedis}.
  *
- * <p>Immutable and thread-safe. As a factory it may open any number of stores, each with
- * connections and threads of its own. {@code toString} shows no credentials.
+ * <p>Immutable, thread-safe and reusable. Each store that it opens has its own connections and
+ * threads, which are closed with it. {@code toString} shows no credentials.
  *
  * @since 0.1.0
  */
@@ -74,9 +74,9 @@ public final class JedisStore implements StoreFactory {
   }
 
   /**
-   * Limits the connections to each server, without the one for hints. Each blocking read that is
-   * under way has one for itself; what finds none free waits for one. Has no effect on an
-   * application's client, whose own limit counts.
+   * Limits the connections to each server, not counting the one for pub/sub. Each concurrent
+   * blocking read uses one, and commands wait if none is free. An application's client keeps its
+   * own limit.
    *
    * @param limit at least 1; {@value #CONNECTIONS_MAX_DEFAULT} by default
    * @return a copy
@@ -87,8 +87,8 @@ public final class JedisStore implements StoreFactory {
   }
 
   /**
-   * Limits the threads of a store that block in the place of asynchronous callers, of loads and of
-   * timers; what finds none free waits for one.
+   * Limits the worker threads that send commands for asynchronous calls, loads and timers. Commands
+   * wait if none is free.
    *
    * @param limit at least 1; {@value #THREADS_MAX_DEFAULT} by default
    * @return a copy
@@ -106,7 +106,7 @@ public final class JedisStore implements StoreFactory {
   }
 
   /**
-   * Keeps leases there instead of values.
+   * Returns a factory for locks with the same settings.
    *
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    */

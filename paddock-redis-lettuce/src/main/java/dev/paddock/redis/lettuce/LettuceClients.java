@@ -16,14 +16,19 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores with clients of their own, on the application's threads and with its options. Unlike a
- * client that is passed to {@code LettuceRedis.using}, these leave a server that hangs and
- * reconnect at most a second apart. Each is shut down with its store.
+ * Creates stores that share the application's Lettuce threads and options, but have clients of
+ * their own.
  *
- * <p>Paddock sets what its behaviour in an outage rests on: reconnecting and its delay, what
- * happens to commands meanwhile, time-outs, socket options, and a periodic refresh of a cluster's
- * topology if there is none. The rest is the application's: TLS, protocol, name resolution,
- * tracing, metrics, its {@code NettyCustomizer}.
+ * <pre>{@code
+ * StoreFactory store = LettuceClients.with(resources, options).connect(uri, ReadFrom.UPSTREAM);
+ * }</pre>
+ *
+ * <p>Unlike a client passed to {@code LettuceRedis.using}, these clients drop the connection to a
+ * frozen server and reconnect at most a second apart. Each is shut down with its store.
+ *
+ * <p>Paddock overrides the settings that matter in an outage: reconnecting, queueing, timeouts and
+ * socket options. It also turns on periodic refresh of a cluster's topology. TLS, protocol, name
+ * resolution, tracing, metrics and the {@code NettyCustomizer} stay the application's.
  *
  * <p>Immutable and thread-safe.
  */
@@ -35,19 +40,19 @@ public final class LettuceClients {
   }
 
   /**
-   * Takes the application's settings. Starts nothing yet.
+   * Uses the application's settings, without connecting yet.
    *
-   * @param resources never shut down here, so do that after the stores are closed; null for threads
-   *     of each client's own
+   * @param resources shut these down yourself after closing the stores; null gives each client its
+   *     own threads
    * @param options for a cluster they may be {@code ClusterClientOptions}
-   * @return the maker of factories
+   * @return a source of store factories
    */
   public static LettuceClients with(@Nullable ClientResources resources, ClientOptions options) {
     return new LettuceClients(new ClientTemplate(resources, requireNonNull(options, "options")));
   }
 
   /**
-   * Keeps values on one primary, as {@link LettuceRedis#connect(RedisURI, ReadFrom)}.
+   * Connects a cache to one primary, as {@link LettuceRedis#connect(RedisURI, ReadFrom)}.
    *
    * @param uri the server, or Sentinels and the name of the primary
    * @param readFrom where values are read
@@ -59,7 +64,7 @@ public final class LettuceClients {
   }
 
   /**
-   * Keeps values on a cluster, as {@link LettuceRedis#connect(Collection)}.
+   * Connects a cache to a cluster, as {@link LettuceRedis#connect(Collection)}.
    *
    * @param nodes some of its nodes; credentials and TLS are taken from the first
    * @return a factory
@@ -71,7 +76,7 @@ public final class LettuceClients {
   }
 
   /**
-   * Keeps leases on one primary.
+   * Connects a lock to one primary.
    *
    * @param uri the server, or Sentinels and the name of the primary
    * @return a factory
@@ -82,7 +87,7 @@ public final class LettuceClients {
   }
 
   /**
-   * Keeps leases on a cluster.
+   * Connects a lock to a cluster.
    *
    * @param nodes as for {@link #connect(Collection)}
    * @return a factory

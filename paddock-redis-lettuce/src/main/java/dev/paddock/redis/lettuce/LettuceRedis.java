@@ -19,34 +19,36 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Stores in Redis (6.0 or later) or Valkey (7.2 or later), reached through Lettuce: one multiplexed
- * connection for commands, and one for push hints that is opened when somebody first waits.
+ * Connects Paddock to Redis (6.0 or later) or Valkey (7.2 or later) through Lettuce.
  *
- * <p>A Redis Cluster takes one connection for commands to each master in use, one for push hints to
- * each master on whose keys somebody waits, and one or two more that Lettuce keeps.
+ * <pre>{@code
+ * Paddock paddock = Paddock.newBuilder().store(LettuceRedis.connect("redis://localhost")).build();
+ * LeaseLock lock = LeaseLock.newBuilder().store(LettuceRedis.leases("redis://localhost")).build();
+ * }</pre>
  *
- * <p>The factories connect when {@link dev.paddock.Paddock.Builder#build()} opens them, and can be
- * opened more than once. They are thread-safe, and their {@code toString} shows no credentials.
+ * <p>Each method returns a factory, which connects when {@link dev.paddock.Paddock.Builder#build()}
+ * opens it. Factories are reusable and thread-safe, and their {@code toString} shows no
+ * credentials.
  *
- * <p>While Redis is gone, commands that arrive within one command time-out of the loss wait for the
- * reconnect; later ones fail at once. Reconnecting goes on for ever, at most a second apart; with
- * the application's own client at the pace of its {@code reconnectDelay}, by default up to 30
- * seconds, and a server that hangs is not left. {@link LettuceClients} shares threads and options
- * without that.
+ * <p>A store uses one connection for commands, and opens one for pub/sub when it first needs it. On
+ * a Redis Cluster it has both for each primary in use, and one or two more for the whole cluster.
  *
- * <p><b>Sentinel.</b> A URI may name Sentinels instead of a server. They are asked for the primary
- * at each connect, in the order of the URI, and a server that says that it is a replica is left
- * again before a command is sent to it. Each of the steps of connecting (each Sentinel, the
- * primary) may take an equal share of the connect time-out. A failover loses what the old primary
- * had not replicated: an invalidation too.
+ * <p><b>Outages.</b> For one command timeout after a connection is lost, commands wait for the
+ * reconnect. After that they fail immediately. Paddock keeps reconnecting, at most a second apart.
+ * The application's own client reconnects at its {@code reconnectDelay}, by default up to 30
+ * seconds, and stays connected to a frozen server. {@link LettuceClients} shares the application's
+ * threads and options without those drawbacks.
  *
- * <p><b>Reads from replicas.</b> With a {@link ReadFrom} other than {@link ReadFrom#UPSTREAM}
- * values are read (GET, nothing else) where it says; everything else goes to the primary. That
- * gives up a guarantee: a read that starts after {@code invalidate} or {@code put} has returned may
- * still get the older value, for as long as the replica lags. A replica that fails, or is silent
- * for half a command time-out, is passed over: the primary is asked. With Sentinels, replicas that
- * come and go are noticed; without, the replicas are those that the server knew when the store was
- * opened.
+ * <p><b>Sentinel.</b> A URI may name Sentinels instead of a server. Each connect asks them for the
+ * primary, in the order of the URI, and sends no command to a server that turns out to be a
+ * replica. Each Sentinel and the primary get an equal share of the connect timeout. A failover
+ * loses the writes that were not yet replicated, including invalidations.
+ *
+ * <p><b>Reads from replicas.</b> A {@link ReadFrom} other than {@link ReadFrom#UPSTREAM} applies to
+ * reads of values; all other commands go to the primary. A read that starts after {@code
+ * invalidate} or {@code put} has returned may then see the older value, for as long as the replica
+ * lags. If a replica fails or is silent for half a command timeout, Paddock reads from the primary.
+ * Only with Sentinels does it notice replicas that are added later.
  */
 public final class LettuceRedis {
   private static final int REDLOCK_SERVERS_MIN = 3;
@@ -58,12 +60,11 @@ public final class LettuceRedis {
    * The client is never shut down; only the connections made here are closed.
    *
    * @param client the client; auto-reconnect must be on
-   * @param uri the server, or Sentinels and the name of the primary; database, users, passwords and
-   *     TLS are taken from it, its time-out is not ({@link
-   *     dev.paddock.Paddock.Builder#connectTimeout} counts)
+   * @param uri the server, or Sentinels and the name of the primary; supplies the database,
+   *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
+   *     replaces its timeout
    * @return a factory
-   * @throws IllegalArgumentException if the URI names no host, or the client does not reconnect by
-   *     itself: a connection that was lost once would then stay lost
+   * @throws IllegalArgumentException if the URI names no host, or auto-reconnect is off
    */
   public static StoreFactory using(RedisClient client, RedisURI uri) {
     return using(client, uri, ReadFrom.UPSTREAM);
@@ -74,13 +75,12 @@ public final class LettuceRedis {
    * down; only the connections made here are closed.
    *
    * @param client the client; auto-reconnect must be on
-   * @param uri the server, or Sentinels and the name of the primary; database, users, passwords and
-   *     TLS are taken from it, its time-out is not ({@link
-   *     dev.paddock.Paddock.Builder#connectTimeout} counts)
-   * @param readFrom where values are read; see above for what is given up
+   * @param uri the server, or Sentinels and the name of the primary; supplies the database,
+   *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
+   *     replaces its timeout
+   * @param readFrom where values are read; replicas may return stale values
    * @return a factory
-   * @throws IllegalArgumentException if the URI names no host, or the client does not reconnect by
-   *     itself: a connection that was lost once would then stay lost
+   * @throws IllegalArgumentException if the URI names no host, or auto-reconnect is off
    */
   public static StoreFactory using(RedisClient client, RedisURI uri, ReadFrom readFrom) {
     requireNonNull(client, "client");
@@ -99,12 +99,12 @@ public final class LettuceRedis {
 
   /**
    * Uses the application's own client of a Redis Cluster, with the client's own options. The client
-   * is never shut down; only the connections made here are closed. The topology that the client
-   * holds is read anew when a node's answer shows that it is out of date.
+   * is never shut down; only the connections made here are closed. Paddock refreshes the client's
+   * topology when a reply shows that it is outdated.
    *
    * @param client the client; auto-reconnect must be on
    * @return a factory
-   * @throws IllegalArgumentException if the client does not reconnect by itself
+   * @throws IllegalArgumentException if auto-reconnect is off
    */
   public static StoreFactory using(RedisClusterClient client) {
     requireNonNull(client, "client");
@@ -113,10 +113,9 @@ public final class LettuceRedis {
   }
 
   /**
-   * Starts a client of a Redis Cluster for each store, and shuts it down with the store.
+   * Connects a cache to a Redis Cluster with a new client, which is shut down with the store.
    *
-   * @param nodes some of the cluster's nodes, from which the others are learned; user, password,
-   *     TLS and client name are taken from the first
+   * @param nodes seed nodes; user, password, TLS and client name are taken from the first
    * @return a factory
    * @throws IllegalArgumentException if there is no node, or a URI names no host, names Sentinels,
    *     or a database other than 0
@@ -126,12 +125,11 @@ public final class LettuceRedis {
   }
 
   /**
-   * Starts a client of its own for each store, and shuts it down with the store. Reads from the
-   * primary.
+   * Connects a cache with a new client, which is shut down with the store. Reads from the primary.
    *
-   * @param uri the server, or Sentinels and the name of the primary; database, users, passwords and
-   *     TLS are taken from it, its time-out is not ({@link
-   *     dev.paddock.Paddock.Builder#connectTimeout} counts)
+   * @param uri the server, or Sentinels and the name of the primary; supplies the database,
+   *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
+   *     replaces its timeout
    * @return a factory
    * @throws IllegalArgumentException if the URI names no host
    */
@@ -140,12 +138,12 @@ public final class LettuceRedis {
   }
 
   /**
-   * Starts a client of its own for each store, and shuts it down with the store.
+   * Connects a cache with a new client, which is shut down with the store.
    *
-   * @param uri the server, or Sentinels and the name of the primary; database, users, passwords and
-   *     TLS are taken from it, its time-out is not ({@link
-   *     dev.paddock.Paddock.Builder#connectTimeout} counts)
-   * @param readFrom where values are read; see above for what is given up
+   * @param uri the server, or Sentinels and the name of the primary; supplies the database,
+   *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
+   *     replaces its timeout
+   * @param readFrom where values are read; replicas may return stale values
    * @return a factory
    * @throws IllegalArgumentException if the URI names no host
    */
@@ -155,34 +153,33 @@ public final class LettuceRedis {
   }
 
   /**
-   * Starts a client of its own for each store, and shuts it down with the store. Reads from the
-   * primary.
+   * Connects a cache with a new client, which is shut down with the store. Reads from the primary.
    *
    * @param uri {@code redis://user:password@host:6379/0}, or {@code rediss://} for TLS. User,
    *     password, port and database may be left out ({@code :password@} is the default user).
    *     Special characters of user and password are percent-encoded. Parameters: {@code clientName}
    *     and {@code verifyPeer} ({@code FULL}, {@code CA} or {@code NONE}; {@code FULL} by default).
-   *     Several hosts, {@code redis://host:6379,host:6379}, are nodes of a Redis Cluster, from
-   *     which the others are learned; one host that turns out to be such a node will do as well.
-   *     For Sentinels {@code redis-sentinel://user:password@host1:26379,host2:26379/0#name} (or
-   *     {@code rediss-sentinel://} for TLS to all of them): user and password are those of the
-   *     primary, and Sentinels that want a password take a {@link RedisURI}
+   *     Several hosts, {@code redis://host:6379,host:6379}, are seed nodes of a Redis Cluster; a
+   *     single seed node works too. For Sentinels {@code
+   *     redis-sentinel://user:password@host1:26379,host2:26379/0#name} (or {@code
+   *     rediss-sentinel://} for TLS to all of them): user and password are those of the primary,
+   *     and Sentinels that need a password require a {@link RedisURI}
    * @return a factory
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message never contains
+   *     credentials
    */
   public static StoreFactory connect(String uri) {
     return connect(uri, ReadFrom.UPSTREAM);
   }
 
   /**
-   * Starts a client of its own for each store, and shuts it down with the store.
+   * Connects a cache with a new client, which is shut down with the store.
    *
    * @param uri as for {@link #connect(String)}
-   * @param readFrom where values are read; see above for what is given up
+   * @param readFrom where values are read; replicas may return stale values
    * @return a factory
-   * @throws IllegalArgumentException if the URI is malformed (the message holds no part of what may
-   *     be user or password), or names nodes of a cluster to be read elsewhere than on its masters
+   * @throws IllegalArgumentException if the URI is malformed (the message never contains
+   *     credentials), or combines a cluster with reads from replicas
    */
   @SuppressWarnings("ReferenceEquality") // Lettuce's constants
   public static StoreFactory connect(String uri, ReadFrom readFrom) {
@@ -198,13 +195,13 @@ public final class LettuceRedis {
   }
 
   /**
-   * Keeps leases on the server, Sentinels' primary or cluster that a URI names, with a client of
-   * its own that is shut down with the store.
+   * Connects a lock to a server, Sentinels or a cluster, with a new client that is shut down with
+   * the store.
    *
    * @param uri as for {@link #connect(String)}
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI is malformed; the message holds no part of what may
-   *     be user or password
+   * @throws IllegalArgumentException if the URI is malformed; the message never contains
+   *     credentials
    */
   public static LeaseStoreFactory leases(String uri) {
     return RedisUriText.isList(uri)
@@ -213,8 +210,7 @@ public final class LettuceRedis {
   }
 
   /**
-   * Keeps leases on the server, or Sentinels' primary, that a URI names, with a client of its own
-   * that is shut down with the store.
+   * Connects a lock to a server or Sentinels, with a new client that is shut down with the store.
    *
    * @param uri as for {@link #connect(RedisURI)}
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
@@ -225,15 +221,15 @@ public final class LettuceRedis {
   }
 
   /**
-   * Keeps leases on the server, or Sentinels' primary, that a URI names, and grants and extends one
-   * only when replicas have acknowledged it; see {@link dev.paddock.redis.RedisLeaseStore} for what
-   * that promises. Each attempt takes up to half of a command time-out more.
+   * Connects a lock whose leases are granted and extended only once replicas have acknowledged
+   * them. Each attempt may take half a command timeout longer. See {@link
+   * dev.paddock.redis.RedisLeaseStore} for the guarantees.
    *
    * @param uri as for {@link #connect(String)}; no nodes of a cluster
    * @param replicas how many replicas have to acknowledge; at least 1
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI is malformed (the message holds no part of what may
-   *     be user or password) or names nodes of a cluster, or the number is less than 1
+   * @throws IllegalArgumentException if the URI is malformed (the message never contains
+   *     credentials) or names nodes of a cluster, or the number is less than 1
    */
   public static LeaseStoreFactory leasesAcknowledgedBy(int replicas, String uri) {
     if (replicas < 1) {
@@ -247,13 +243,12 @@ public final class LettuceRedis {
   }
 
   /**
-   * Keeps leases with the application's own client, which is never shut down.
+   * Connects a lock with the application's own client, which is never shut down.
    *
    * @param client as for {@link #using(RedisClient, RedisURI)}
    * @param uri as for {@link #using(RedisClient, RedisURI)}
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the URI names no host, or the client does not reconnect by
-   *     itself
+   * @throws IllegalArgumentException if the URI names no host, or auto-reconnect is off
    */
   public static LeaseStoreFactory leasesUsing(RedisClient client, RedisURI uri) {
     requireNonNull(client, "client");
@@ -262,11 +257,11 @@ public final class LettuceRedis {
   }
 
   /**
-   * Keeps leases on a Redis Cluster with the application's own client, which is never shut down.
+   * Connects a lock to a Redis Cluster with the application's own client, which is never shut down.
    *
    * @param client as for {@link #using(RedisClusterClient)}
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
-   * @throws IllegalArgumentException if the client does not reconnect by itself
+   * @throws IllegalArgumentException if auto-reconnect is off
    */
   public static LeaseStoreFactory leasesUsing(RedisClusterClient client) {
     requireNonNull(client, "client");
@@ -275,35 +270,35 @@ public final class LettuceRedis {
   }
 
   /**
-   * Keeps leases on a majority of independent servers (Redlock).
+   * Connects a lock to a quorum of independent servers (Redlock).
    *
    * @param uri {@code redlock://user:password@host1:6379,host2:6379,host3:6379/0}, or {@code
    *     redlocks://} for TLS: user, password, database and parameters as for {@link
    *     #connect(String)}, the same for all servers
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if the URI is malformed, or names fewer than 3 servers; the
-   *     message holds no part of what may be user or password
+   *     message never contains credentials
    */
   public static LettuceRedlock redlock(String uri) {
     return redlockOf(RedisUris.parseRedlock(uri));
   }
 
   /**
-   * Keeps leases on a majority of independent servers (Redlock).
+   * Connects a lock to a quorum of independent servers (Redlock).
    *
    * @param uris one for each server, as for {@link #connect(String)}, without Sentinels or lists
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if a URI is malformed, or there are fewer than 3; the message
-   *     holds no part of what may be user or password
+   *     never contains credentials
    */
   public static LettuceRedlock redlock(Collection<String> uris) {
     return redlockOf(uris.stream().map(RedisUris::parse).toList());
   }
 
   /**
-   * Keeps leases on a majority of independent servers (Redlock).
+   * Connects a lock to a quorum of independent servers (Redlock).
    *
-   * @param uris one for each server, without Sentinels; time-outs are not taken from them
+   * @param uris one for each server, without Sentinels; their timeouts are ignored
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    * @throws IllegalArgumentException if a URI names no host, or there are fewer than 3
    */

@@ -25,15 +25,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /**
- * Leases by a majority of independent Redis servers, see {@link RedlockLeaseStore} for what that
- * guarantees and what it takes.
+ * A lock store on a majority of independent Redis servers (Redlock). Create it with {@link
+ * LettuceRedis#redlock(String)}. See {@link RedlockLeaseStore} for its guarantees and requirements.
  *
- * <p>One Lettuce client for all servers, with one connection for commands to each and one for push
- * hints once somebody waits. A server that is away when a lock is opened is connected to in the
- * background; the others need to be a majority.
+ * <p>A lock uses one Lettuce client, with one connection for commands to each server, and one for
+ * pub/sub once a caller waits. Opening a lock needs a majority of the servers; it connects to the
+ * others in the background.
  *
- * <p>Immutable and thread-safe. As a factory it may open any number of locks. {@code toString}
- * shows no credentials.
+ * <p>Immutable, thread-safe and reusable. {@code toString} shows no credentials.
  *
  * @since 0.1.0
  */
@@ -52,9 +51,9 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   }
 
   /**
-   * Sets the longest lease that can be asked for. A server that was restarted stays away from votes
-   * for that long. All clients of the servers need the same; to change it, stop them all and
-   * {@linkplain #bootstrap bootstrap} the servers again.
+   * Sets the longest lease that can be requested. A restarted server does not vote for that long.
+   * All clients need the same value; to change it, stop them all and {@linkplain #bootstrap
+   * bootstrap} the servers again.
    *
    * @param duration 10 ms to 1 day; 1 minute by default
    * @return a copy
@@ -64,15 +63,15 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   }
 
   /**
-   * Lets servers vote that do not remember what they granted: at the first start, or when too many
-   * of them have lost their memory at once. Does nothing if a majority votes already. To be called
-   * by people or by what installs the servers, not by each process: it is the statement that no
-   * lease is held that the servers don't know. Blocks until it is done.
+   * Initializes the servers, at the first start or after a majority has lost its data. Does nothing
+   * if a majority already votes. Call it from an operator's tool or an installer, never from each
+   * process, because it asserts that no lease unknown to the servers is held. Blocks until it is
+   * done.
    *
-   * @param occasion why, and so whether leases of before have to be waited for
+   * @param occasion determines whether to wait for earlier leases to expire
    * @throws IllegalArgumentException if the number of servers or the longest lease is out of range,
    *     or a server is named twice
-   * @throws dev.paddock.StoreException if it failed, with what to do; it may be repeated
+   * @throws dev.paddock.StoreException if it failed; it is safe to retry
    * @throws dev.paddock.PaddockInterruptedException if the thread is interrupted while it waits
    */
   public void bootstrap(RedlockBootstrap occasion) {
@@ -93,11 +92,11 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   }
 
   /**
-   * Opens locks for looking at leases: with whichever servers answer, be they a majority and fit to
-   * vote or not. {@link LeaseLock#inspect} says of each what is wrong with it.
+   * Returns a factory for diagnostics, which opens even without a voting majority. {@link
+   * LeaseLock#inspect} then reports the state of each server.
    *
-   * @return a factory; what it opens grants nothing unless a majority votes, and lets no server
-   *     vote that does not remember
+   * @return a factory whose locks still need a majority to grant a lease, and never readmit a
+   *     server
    */
   public LeaseStoreFactory toInspect() {
     return (environment, options) ->

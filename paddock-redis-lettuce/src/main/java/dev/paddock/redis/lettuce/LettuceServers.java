@@ -26,11 +26,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The single servers behind a URI, for tools that look at each of them instead of keeping values or
- * leases in all of them. URIs are read, and failures explained, as {@link LettuceRedis} does it.
+ * Connects to the individual servers behind a URI, for diagnostic tools. URIs and error messages
+ * are the same as in {@link LettuceRedis}.
  *
- * <p>Connections are plain ones of Lettuce that are not made anew when they break. Thread-safe;
- * connecting blocks, for no longer than the time-out. Closing ends all connections.
+ * <p>The connections are plain Lettuce connections that do not reconnect. Connecting blocks for at
+ * most the timeout, and {@link #close} closes all connections. Thread-safe.
  *
  * @since 0.1.0
  */
@@ -62,21 +62,20 @@ public final class LettuceServers implements AutoCloseable {
    * Starts a client.
    *
    * @param timeout how long connecting, and each command, may take
-   * @return without any connection
+   * @return a client that has not connected yet
    */
   public static LettuceServers create(Duration timeout) {
     return new LettuceServers(requireNonNull(timeout, "timeout"));
   }
 
   /**
-   * Reads a URI.
+   * Parses a URI.
    *
    * @param uri as for {@link LettuceRedis#connect(String)}, or as for {@link
    *     LettuceRedis#redlock(String)}
    * @return one for each server that it names: a server, the primary that Sentinels name, seed
    *     nodes of a cluster, servers of a Redlock
-   * @throws IllegalArgumentException if it is malformed; the message holds no part of what may be
-   *     user or password
+   * @throws IllegalArgumentException if it is malformed; the message never contains credentials
    */
   public static List<RedisURI> named(String uri) {
     if (RedisUriText.hasRedlockScheme(requireNonNull(uri, "uri"))) {
@@ -86,7 +85,7 @@ public final class LettuceServers implements AutoCloseable {
   }
 
   /**
-   * Names a server.
+   * Formats a server's address for messages.
    *
    * @param uri the server, or Sentinels
    * @return host and port, or the name of the primary and the Sentinels; no credentials
@@ -98,9 +97,9 @@ public final class LettuceServers implements AutoCloseable {
   /**
    * Connects to a server, or to the primary that Sentinels name.
    *
-   * @param uri the server; its time-out does not count
+   * @param uri the server; its timeout is ignored
    * @return the connection
-   * @throws StoreException if that fails: what happened and what to do, without any password
+   * @throws StoreException if connecting fails; the message never contains a password
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
   public StatefulRedisConnection<byte[], byte[]> connect(RedisURI uri) {
@@ -121,7 +120,7 @@ public final class LettuceServers implements AutoCloseable {
    *
    * @param uri the Sentinel, one of {@link RedisURI#getSentinels()}
    * @return the connection
-   * @throws StoreException if that fails: what happened and what to do, without any password
+   * @throws StoreException if connecting fails; the message never contains a password
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
   public StatefulRedisSentinelConnection<byte[], byte[]> connectSentinel(RedisURI uri) {
