@@ -5,8 +5,8 @@
 package dev.paddock.redis.jedis;
 
 import dev.paddock.redis.internal.SlotSubscriptions;
+import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.HintSubscription;
-import java.util.ArrayList;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
@@ -14,15 +14,15 @@ import java.util.function.Consumer;
 final class ClusterHints {
   /*
    * From version 7 on a channel belongs to the slot of its name, as a key does, and only its shard
-   * carries the messages: one HintChannels, and so one connection and one thread, for each master on
+   * carries the messages: one Subscriptions, and so one connection and one thread, for each master on
    * whose slots somebody waits. Before, any node broadcasts to all, and the master of the slot is as
    * good as any.
    */
 
   private final Opening opening;
-  private final HintChannels.Kind kind;
+  private final boolean sharded;
   private final ClusterRoutes routes;
-  private final ConcurrentHashMap<Node, HintChannels> shards = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Node, Subscriptions> shards = new ConcurrentHashMap<>();
   private final SlotSubscriptions<Node> waits;
   private volatile boolean closed;
 
@@ -34,7 +34,7 @@ final class ClusterHints {
             routes,
             (node, channel, listener) -> channels(node).subscribe(channel, listener));
     this.opening = opening;
-    this.kind = sharded ? HintChannels.Kind.SHARDED : HintChannels.Kind.PLAIN;
+    this.sharded = sharded;
     this.routes = routes;
   }
 
@@ -53,10 +53,12 @@ final class ClusterHints {
     waits.topologyChanged();
   }
 
-  private HintChannels channels(Node node) {
-    HintChannels channels =
+  private Subscriptions channels(Node node) {
+    Subscriptions channels =
         shards.computeIfAbsent(
-            node, absent -> opening.hints(kind, node.name(), () -> routes.connect(node)));
+            node,
+            absent ->
+                opening.hints(sharded, "Redis at " + node.name(), () -> routes.connect(node)));
     if (closed) {
       channels.close();
     }
@@ -64,7 +66,7 @@ final class ClusterHints {
   }
 
   void reconnect(Node node) {
-    HintChannels channels = shards.get(node);
+    Subscriptions channels = shards.get(node);
     if (channels != null) {
       channels.reconnect();
     }
@@ -73,13 +75,6 @@ final class ClusterHints {
   void close() {
     closed = true;
     waits.close();
-    shards.values().forEach(HintChannels::close);
-  }
-
-  /** Waits for the readers to end, within reason. */
-  void awaitEnd(long millis) throws InterruptedException {
-    for (HintChannels channels : new ArrayList<>(shards.values())) {
-      channels.awaitEnd(millis);
-    }
+    shards.values().forEach(Subscriptions::close);
   }
 }

@@ -252,10 +252,4 @@ final class ClusterRoutes implements Routes {
     broadcasts.close();
     new ArrayList<>(nodes.values()).forEach(Node::close);
   }
-
-  @Override
-  public void awaitEnd(long millis) throws InterruptedException {
-    hints.awaitEnd(millis);
-    broadcasts.awaitEnd(millis);
-  }
 }

@@ -194,7 +194,6 @@ final class JedisTransport implements RedisTransport {
     }
     try {
       workers.awaitEnd(CLOSE_MILLIS);
-      routes.awaitEnd(CLOSE_MILLIS);
     } catch (InterruptedException e) {
       // Closing goes on by itself.
       Thread.currentThread().interrupt();

@@ -5,10 +5,13 @@
 package dev.paddock.redis.jedis;
 
 import dev.paddock.StoreException;
+import dev.paddock.redis.internal.Causes;
 import dev.paddock.redis.internal.ConnectionPolicy;
+import dev.paddock.redis.internal.OpenFailures;
 import dev.paddock.redis.internal.Secrets;
 import dev.paddock.spi.Environment;
 import java.net.SocketTimeoutException;
+import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,6 +64,7 @@ final class Node {
   private final AtomicBoolean probing = new AtomicBoolean();
   private final AtomicBoolean growing = new AtomicBoolean();
   private volatile long nextProbe;
+  private volatile String lastFailure = "";
   private volatile Object identity = new Object();
   private volatile boolean suspectSubscriptions;
 
@@ -144,7 +148,7 @@ final class Node {
     long since = failingSince.get();
     boolean probe = since != UP && !isWorthWaitingFor() && connections.pool().getNumIdle() == 0;
     if (probe && (environment.nanoTime() - nextProbe < 0 || !probing.compareAndSet(false, true))) {
-      throw unsent("the connection is down; still reconnecting", null);
+      throw unsent("the connection is down; still reconnecting. Last error: " + lastFailure, null);
     }
     try {
       Connection connection = connections.borrow(timeout);
@@ -165,9 +169,13 @@ final class Node {
       long now = environment.nanoTime();
       nextProbe =
           now + PROBE_MIN_NANOS + Math.floorMod(environment.randomLong(), PROBE_SPREAD_NANOS);
-      failingSince.compareAndSet(UP, now);
+      String why = OpenFailures.connectFailure(e, secrets);
+      lastFailure = why;
+      // Waiting cures no certificate, and would hide the cause behind a timeout.
+      boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
+      failingSince.compareAndSet(UP, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
-      throw unsent(secrets.summary(root(e)), secrets.causeOrNull(e));
+      throw unsent(why, secrets.causeOrNull(e));
     } finally {
       if (probe) {
         probing.set(false);

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
+import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.HintSubscription;
 import java.util.Collection;
 import java.util.List;
@@ -12,11 +13,11 @@ import java.util.function.Consumer;
 /** The only server there is has all keys. */
 final class OneServer implements Routes {
   private final Node node;
-  private final HintChannels hints;
+  private final Subscriptions hints;
 
   OneServer(Opening opening, Connections connections) {
     this.node = new Node(opening, connections, this);
-    this.hints = opening.hints(HintChannels.Kind.PLAIN, connections.name(), connections::dedicated);
+    this.hints = opening.hints(false, "Redis at " + connections.name(), connections::dedicated);
   }
 
   @Override
@@ -46,10 +47,5 @@ final class OneServer implements Routes {
   public void close() {
     hints.close();
     node.close();
-  }
-
-  @Override
-  public void awaitEnd(long millis) throws InterruptedException {
-    hints.awaitEnd(millis);
   }
 }

@@ -5,12 +5,15 @@
 package dev.paddock.redis.jedis;
 
 import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.SubscriptionLog;
+import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.util.function.Supplier;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.JedisClientConfig;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
  * What the routes of one store have in common.
@@ -57,8 +60,11 @@ record Opening(
   }
 
   /** Makes the channels of a server, which connect when somebody listens. */
-  HintChannels hints(HintChannels.Kind kind, String name, Supplier<Connection> connect) {
-    return new HintChannels(
-        kind, environment, name, secrets, workers, options.commandTimeout().toNanos(), connect);
+  Subscriptions hints(boolean sharded, String server, Supplier<Connection> connect) {
+    return new Subscriptions(
+        environment,
+        options.commandTimeout().toNanos(),
+        new SubscriptionLog(environment, server, secrets, JedisDataException.class::isInstance),
+        JedisPubSubConnection.connector(this, sharded, connect));
   }
 }

@@ -25,7 +25,4 @@ interface Routes extends Router.Servers<Node> {
 
   /** Closes all connections, which ends the pub/sub threads. */
   void close();
-
-  /** Waits for the pub/sub threads to end. */
-  void awaitEnd(long millis) throws InterruptedException;
 }

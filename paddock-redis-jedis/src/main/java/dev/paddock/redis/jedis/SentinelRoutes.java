@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.StoreException;
 import dev.paddock.redis.internal.OpenFailures;
 import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.redis.internal.TopologyRefresh;
 import dev.paddock.spi.HintSubscription;
 import java.util.Collection;
@@ -49,7 +50,7 @@ final class SentinelRoutes implements Routes {
   private final AtomicLong replicaSince = new AtomicLong(NEVER);
   private final Opening opening;
   private final Target target;
-  private final HintChannels hints;
+  private final Subscriptions hints;
   private final TopologyRefresh lookup;
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Node primary; // written under the lock
@@ -71,7 +72,7 @@ final class SentinelRoutes implements Routes {
     this.primary = node(address);
     this.hints =
         opening.hints(
-            HintChannels.Kind.PLAIN,
+            false,
             target.description(),
             () -> new OnceConnection(primary.address(), opening.timed(target.config())));
     this.lookup =
@@ -229,10 +230,5 @@ final class SentinelRoutes implements Routes {
     }
     hints.close();
     last.close();
-  }
-
-  @Override
-  public void awaitEnd(long millis) throws InterruptedException {
-    hints.awaitEnd(millis);
   }
 }

@@ -5,6 +5,8 @@
 package dev.paddock.redis.jedis;
 
 import dev.paddock.spi.Environment;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -19,6 +21,7 @@ final class Workers {
   private static final long IDLE_SECONDS = 10;
 
   private final ThreadPoolExecutor threads;
+  private final Set<Thread> alone = ConcurrentHashMap.newKeySet();
 
   /** A thread that must not wait for the others, or itself, to end. */
   private static final class Worker extends Thread {
@@ -73,6 +76,22 @@ final class Workers {
     }
   }
 
+  /** Runs a long task on a new thread, which closing waits for but does not interrupt. */
+  void runAlone(String name, Runnable task) {
+    Thread thread =
+        new Worker(
+            () -> {
+              try {
+                task.run();
+              } finally {
+                alone.remove(Thread.currentThread());
+              }
+            },
+            name);
+    alone.add(thread);
+    thread.start();
+  }
+
   /** Whether tasks are waiting for a thread. */
   boolean hasBacklog() {
     return !threads.getQueue().isEmpty();
@@ -84,7 +103,10 @@ final class Workers {
   }
 
   /** Waits for the threads to end, within reason. */
-  boolean awaitEnd(long millis) throws InterruptedException {
-    return threads.awaitTermination(millis, TimeUnit.MILLISECONDS);
+  void awaitEnd(long millis) throws InterruptedException {
+    threads.awaitTermination(millis, TimeUnit.MILLISECONDS);
+    for (Thread thread : alone) {
+      thread.join(millis);
+    }
   }
 }

@@ -5,8 +5,8 @@
  *
  * <p>From outside in: {@code JedisTransport} (the commands), {@code Pipeline} (queueing and
  * batching), {@code Workers} (the threads that block for others), {@code Routes} (which server has
- * a key), {@code Node} (the connections to one server), {@code HintChannels} (the connection for
- * subscriptions).
+ * a key), {@code Node} (the connections to one server), {@code JedisPubSubConnection} (the
+ * connection for subscriptions).
  */
 @NullMarked
 package dev.paddock.redis.jedis;

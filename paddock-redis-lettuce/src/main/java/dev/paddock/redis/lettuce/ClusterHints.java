@@ -4,24 +4,27 @@
  */
 package dev.paddock.redis.lettuce;
 
+import dev.paddock.redis.internal.PubSubConnection;
 import dev.paddock.redis.internal.Router;
 import dev.paddock.redis.internal.Secrets;
 import dev.paddock.redis.internal.SlotSubscriptions;
+import dev.paddock.redis.internal.SubscriptionLog;
+import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spi.ShortLock;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.RedisClusterClient;
-import io.lettuce.core.cluster.pubsub.StatefulRedisClusterPubSubConnection;
+import io.lettuce.core.cluster.models.partitions.RedisClusterNode;
 import io.lettuce.core.codec.ByteArrayCodec;
-import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves all subscriptions of a process to channels of a cluster. Thread-safe; callbacks run on
@@ -30,23 +33,19 @@ import org.jspecify.annotations.Nullable;
 final class ClusterHints {
   /*
    * From version 7 on a channel belongs to the slot of its name, as a key does, and only its shard
-   * carries the messages: one HintChannels, and so one connection, for each master on whose slots
-   * somebody waits. Before, any node broadcasts to all: one HintChannels in all.
+   * carries the messages: one Subscriptions, and so one connection, for each master on whose slots
+   * somebody waits. Before, any node broadcasts to all: one Subscriptions in all.
    */
 
   private final Environment environment;
   private final Secrets secrets;
   private final long readyNanos;
   private final RedisClusterClient client;
+  private final StatefulConnection<?, ?> commands;
   private final Topology topology;
-  private final HintChannels broadcast;
-  private final ConcurrentHashMap<String, HintChannels> shards = new ConcurrentHashMap<>();
+  private final Subscriptions broadcast;
+  private final ConcurrentHashMap<String, Subscriptions> shards = new ConcurrentHashMap<>();
   private final SlotSubscriptions<ClusterNode> waits;
-  private final ShortLock lock = new ShortLock();
-
-  private @Nullable CompletableFuture<StatefulRedisClusterPubSubConnection<byte[], byte[]>>
-      shared; // guarded by lock
-
   private volatile boolean sharded;
   private volatile boolean closed;
 
@@ -55,6 +54,7 @@ final class ClusterHints {
       Secrets secrets,
       long readyNanos,
       RedisClusterClient client,
+      StatefulConnection<?, ?> commands,
       Topology topology,
       Router.Servers<ClusterNode> servers) {
     this.waits =
@@ -62,20 +62,14 @@ final class ClusterHints {
             environment,
             readyNanos,
             servers,
-            (node, channel, listener) -> channels(node).listen(channel, listener));
+            (node, channel, listener) -> channels(node).subscribe(channel, listener));
     this.environment = environment;
     this.secrets = secrets;
     this.readyNanos = readyNanos;
     this.client = client;
+    this.commands = commands;
     this.topology = topology;
-    this.broadcast =
-        new HintChannels(
-            HintChannels.Kind.PLAIN,
-            environment,
-            "any node of the cluster",
-            secrets,
-            readyNanos,
-            () -> client.connectPubSubAsync(ByteArrayCodec.INSTANCE).thenApply(any -> any));
+    this.broadcast = subscriptions("Redis Cluster", this::connectToAny);
   }
 
   /** Says which channels the servers have. Called before the first subscription. */
@@ -89,14 +83,14 @@ final class ClusterHints {
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
     if (!sharded) {
-      return broadcast.subscribe(channel, onMessage);
+      return broadcast.subscribe(channel, onMessage::accept);
     }
     return waits.subscribe(channel, onMessage);
   }
 
   /** Subscribes to what any node broadcasts to all. */
   HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return broadcast.subscribe(channel, onMessage);
+    return broadcast.subscribe(channel, onMessage::accept);
   }
 
   /** Moves subscriptions to where their slots are now. */
@@ -121,39 +115,57 @@ final class ClusterHints {
     return shards.size();
   }
 
-  private HintChannels channels(ClusterNode master) {
-    return shards.computeIfAbsent(
-        master.name(),
-        name ->
-            new HintChannels(
-                HintChannels.Kind.SHARDED,
-                environment,
-                name,
-                secrets,
-                readyNanos,
-                () -> connect(master.host(), master.port())));
+  private Subscriptions channels(ClusterNode master) {
+    Subscriptions channels =
+        shards.computeIfAbsent(
+            master.name(),
+            name -> subscriptions("Redis at " + name, events -> connect(master, events)));
+    if (closed) {
+      channels.close();
+    }
+    return channels;
   }
 
-  /** Lettuce makes connections to certain nodes only through one to any of them. */
-  private CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>> connect(
-      String host, int port) {
-    CompletableFuture<StatefulRedisClusterPubSubConnection<byte[], byte[]>> any;
-    lock.lock();
-    try {
-      any = shared;
-      if (any == null || any.isCompletedExceptionally()) {
-        any = client.connectPubSubAsync(ByteArrayCodec.INSTANCE);
-        shared = any;
-      }
-    } finally {
-      lock.unlock();
+  private Subscriptions subscriptions(String server, PubSubConnection.Connector connector) {
+    return new Subscriptions(
+        environment,
+        readyNanos,
+        new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
+        events -> {
+          Connecting.requireRunning(commands);
+          connector.connect(events);
+        });
+  }
+
+  private void connectToAny(PubSubConnection.Events events) {
+    LettucePubSub.open(
+        environment,
+        false,
+        events,
+        () -> client.connectPubSubAsync(ByteArrayCodec.INSTANCE).thenApply(any -> any),
+        () -> {});
+  }
+
+  /**
+   * Connects through a standalone client with the cluster client's threads and options. The cluster
+   * client caches its connections to single nodes, so one of those could not be replaced.
+   */
+  private void connect(ClusterNode master, PubSubConnection.Events events) {
+    RedisClusterNode node = client.getPartitions().getPartition(master.host(), master.port());
+    if (node == null) {
+      throw new IllegalStateException("the node has left the cluster");
     }
-    return any.thenCompose(
-        connected -> {
-          if (closed) {
-            CompletableFuture<?> unused = connected.closeAsync();
-          }
-          return connected.getConnectionAsync(host, port);
+    RedisClient single = RedisClient.create(client.getResources());
+    single.setOptions(client.getOptions());
+    LettucePubSub.open(
+        environment,
+        true,
+        events,
+        () -> single.connectPubSubAsync(ByteArrayCodec.INSTANCE, node.getUri()),
+        () -> {
+          CompletableFuture<?> unused = single.shutdownAsync(0, 2, TimeUnit.SECONDS);
+          // A lost connection may be the only sign of a failover.
+          topology.refresh();
         });
   }
 
@@ -163,18 +175,8 @@ final class ClusterHints {
     List<CompletableFuture<?>> ends = new ArrayList<>();
     waits.close();
     ends.add(broadcast.close().toCompletableFuture());
-    for (HintChannels channels : shards.values()) {
+    for (Subscriptions channels : shards.values()) {
       ends.add(channels.close().toCompletableFuture());
-    }
-    CompletableFuture<StatefulRedisClusterPubSubConnection<byte[], byte[]>> any;
-    lock.lock();
-    try {
-      any = shared;
-    } finally {
-      lock.unlock();
-    }
-    if (any != null && any.isDone() && !any.isCompletedExceptionally()) {
-      ends.add(any.join().closeAsync());
     }
     return CompletableFuture.allOf(ends.toArray(new CompletableFuture<?>[0]));
   }

@@ -6,6 +6,7 @@ package dev.paddock.redis.lettuce;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.internal.ConnectionPolicy;
+import dev.paddock.redis.internal.OpenFailures;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.redis.internal.Secrets;
 import dev.paddock.spi.Environment;
@@ -161,7 +162,8 @@ final class ClusterNode {
       @Nullable StatefulRedisConnection<byte[], byte[]> made, @Nullable Throwable failed) {
     if (made == null) {
       connecting.set(false);
-      link.unreachable(failed == null ? "no connection" : secrets.summary(failed));
+      link.unreachable(
+          failed == null ? "no connection" : OpenFailures.connectFailure(failed, secrets));
       return;
     }
     boolean another = !made.equals(connection);

@@ -81,7 +81,8 @@ final class ClusterTransport implements RedisTransport, Router.Servers<ClusterNo
     this.secrets = secrets;
     this.commandNanos = options.commandTimeout().toNanos();
     this.topology = new Topology(environment, client, secrets, this::refreshed);
-    this.hints = new ClusterHints(environment, secrets, commandNanos, client, topology, this);
+    this.hints =
+        new ClusterHints(environment, secrets, commandNanos, client, connection, topology, this);
     this.router = new Router<>(environment, this, commandNanos);
     this.policy = new ConnectionPolicy(environment);
     this.database = database;
@@ -319,7 +320,7 @@ final class ClusterTransport implements RedisTransport, Router.Servers<ClusterNo
       nodes.values().forEach(ClusterNode::close);
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
-                  connection.closeAsync(),
+                  Connecting.close(connection),
                   hints.close().toCompletableFuture(),
                   read.toCompletableFuture())
               .handle((nothing, failed) -> owned)

@@ -5,13 +5,16 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.spi.Environment;
+import io.lettuce.core.RedisChannelHandler;
+import io.lettuce.core.api.StatefulConnection;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a client for a connection. */
+/** Opens and closes connections of a client. */
 final class Connecting {
   private Connecting() {}
 
@@ -39,5 +42,21 @@ final class Connecting {
     } catch (RejectedExecutionException e) {
       done.accept(null, e);
     }
+  }
+
+  /** Closes a connection unless its client's shutdown has, since Lettuce warns about that. */
+  static CompletableFuture<Void> close(StatefulConnection<?, ?> connection) {
+    return isClosed(connection) ? CompletableFuture.completedFuture(null) : connection.closeAsync();
+  }
+
+  /** Throws if the client was shut down. Connecting with it would make Netty log stack traces. */
+  static void requireRunning(StatefulConnection<?, ?> ofClient) {
+    if (isClosed(ofClient)) {
+      throw new IllegalStateException("the client is closed");
+    }
+  }
+
+  private static boolean isClosed(StatefulConnection<?, ?> connection) {
+    return connection instanceof RedisChannelHandler<?, ?> handler && handler.isClosed();
   }
 }

@@ -207,7 +207,7 @@ final class LettuceStoreFactory implements StoreFactory {
       connecting.whenComplete(
           (late, failed) -> {
             if (late != null) {
-              CompletableFuture<?> unused = late.closeAsync();
+              CompletableFuture<?> unused = Connecting.close(late);
             }
           });
       throw e;

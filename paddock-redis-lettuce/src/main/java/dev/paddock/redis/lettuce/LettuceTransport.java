@@ -8,6 +8,8 @@ import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.ReplicaAcks;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.SubscriptionLog;
+import dev.paddock.redis.internal.Subscriptions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreOptions;
@@ -46,7 +48,7 @@ final class LettuceTransport implements RedisTransport, ReplicaAcks {
   private final StatefulRedisConnection<byte[], byte[]> connection;
   private final @Nullable OwnedClient owned;
   private final Link link;
-  private final HintChannels hints;
+  private final Subscriptions hints;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final ConnectionPolicy policy;
@@ -83,13 +85,21 @@ final class LettuceTransport implements RedisTransport, ReplicaAcks {
             connection::dispatch,
             this::unusable);
     this.hints =
-        new HintChannels(
-            HintChannels.Kind.PLAIN,
+        new Subscriptions(
             environment,
-            address,
-            secrets,
             commandNanos,
-            () -> client.connectPubSubAsync(ByteArrayCodec.INSTANCE, uri));
+            new SubscriptionLog(
+                environment, "Redis at " + address, secrets, LettuceErrors.INSTANCE),
+            events ->
+                LettucePubSub.open(
+                    environment,
+                    false,
+                    events,
+                    () -> {
+                      Connecting.requireRunning(connection);
+                      return client.connectPubSubAsync(ByteArrayCodec.INSTANCE, uri);
+                    },
+                    () -> {}));
     this.policy = new ConnectionPolicy(environment);
     if (RedisUris.hasSentinels(uri)) {
       PrimaryCheck check =
@@ -205,7 +215,7 @@ final class LettuceTransport implements RedisTransport, ReplicaAcks {
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribe(channel, onMessage);
+    return hints.subscribe(channel, onMessage::accept);
   }
 
   private void unusable() {
@@ -251,7 +261,7 @@ final class LettuceTransport implements RedisTransport, ReplicaAcks {
     return elsewhere == null ? 0 : elsewhere.open();
   }
 
-  HintChannels hints() {
+  Subscriptions hints() {
     return hints;
   }
 
@@ -261,7 +271,9 @@ final class LettuceTransport implements RedisTransport, ReplicaAcks {
       link.close();
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
-                  connection.closeAsync(), hints.close().toCompletableFuture(), closeReplicas())
+                  Connecting.close(connection),
+                  hints.close().toCompletableFuture(),
+                  closeReplicas())
               .handle((nothing, failed) -> owned)
               .thenCompose(
                   client ->

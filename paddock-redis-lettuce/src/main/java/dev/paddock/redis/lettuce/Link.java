@@ -99,6 +99,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private boolean watching; // guarded by lock
   private volatile boolean backlog; // written under lock
   private final Progress progress;
+  private volatile String lastFailure = "";
   private volatile Node node;
 
   /**
@@ -158,7 +159,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
     switch (now) {
       case UP, BRIDGING -> {}
-      case DOWN -> refuse(call, "the connection is down; still reconnecting");
+      case DOWN -> refuse(call, "the connection is down; still reconnecting" + lastFailure);
       case CLOSED -> refuse(call, "the connection was closed");
     }
   }
@@ -271,6 +272,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   void up() {
     // Lettuce tells of one connect after the other, so nothing is lost here.
     node = new Node(address, node.connection + 1);
+    lastFailure = "";
     lock.lock();
     try {
       waiting = leave(State.UP);
@@ -323,6 +325,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   /** Ends a bridge before its time: nothing will come of it. */
   void unreachable(String why) {
     Deque<Call<?>> vain;
+    lastFailure = ". Last error: " + why;
     lock.lock();
     try {
       if (state != State.BRIDGING) {

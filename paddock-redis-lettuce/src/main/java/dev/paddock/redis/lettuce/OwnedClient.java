@@ -31,10 +31,8 @@ import io.netty.util.concurrent.Future;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -63,7 +61,7 @@ final class OwnedClient implements NettyCustomizer {
 
   private final Environment environment;
   private final long silenceNanos;
-  private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+  private final ChannelTracker channels;
   private final NettyCustomizer customizer;
   private final ClientResources resources;
   private final AbstractRedisClient client;
@@ -96,6 +94,7 @@ final class OwnedClient implements NettyCustomizer {
       StoreOptions options,
       List<RedisURI> seeds) {
     this.environment = environment;
+    channels = new ChannelTracker(environment);
     silenceNanos = ConnectionPolicy.silenceLimitNanos(options.commandTimeout().toNanos());
     customizer = template.customizer();
     resources =
@@ -175,7 +174,6 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterChannelInitialized(Channel channel) {
     channels.add(channel);
-    Future<?> unused = channel.closeFuture().addListener(closed -> channels.remove(channel));
     // Subscriptions send nothing that would reveal that their connection was dropped too.
     channel.pipeline().addFirst(new ConnectionGuard(environment, silenceNanos, this::leave));
     channel.pipeline().addFirst(new FlushConsolidationHandler(WRITTEN_TOGETHER, true));
@@ -185,28 +183,26 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterBootstrapInitialized(Bootstrap bootstrap) {
     customizer.afterBootstrapInitialized(bootstrap);
+    channels.starting(bootstrap);
   }
 
   /** Closes all connections, so that new ones are made, to where the host's name points by then. */
   void reconnect() {
-    for (Channel channel : channels) {
-      Future<?> unused = channel.close();
-    }
+    channels.close(channel -> true);
   }
 
   /** Closes the connections to an address, so that they are made anew to where the primary is. */
   void leave(SocketAddress address) {
-    for (Channel channel : channels) {
-      if (address.equals(channel.remoteAddress())) {
-        Future<?> unused = channel.close();
-      }
-    }
+    channels.close(channel -> address.equals(channel.remoteAddress()));
   }
 
   /** Closes connections and ends threads, without blocking. Never completes exceptionally. */
   CompletionStage<Void> shutdown() {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    CompletionStage<Void> closing = client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
+    CompletionStage<Void> closing =
+        channels
+            .closeAll(resources.eventExecutorGroup())
+            .thenCompose(closed -> client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS));
     closing.whenComplete((nothing, failed) -> endThreads(done));
     return done;
   }

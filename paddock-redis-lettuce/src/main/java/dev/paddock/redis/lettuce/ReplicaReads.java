@@ -127,6 +127,6 @@ final class ReplicaReads implements Call.Owner {
   }
 
   CompletableFuture<Void> close() {
-    return connection.closeAsync();
+    return Connecting.close(connection);
   }
 }

@@ -7,7 +7,7 @@
  * <p>From outside in: {@code LettuceTransport} (one connection for commands), {@code Link} (what
  * happens to commands while that connection is down), {@code PrimaryCheck} (with Sentinels: is the
  * server that they named a primary?), {@code ReplicaReads} (GET to replicas, for who asked for it),
- * {@code Call} (one command and its reply), {@code HintChannels} (one connection for
+ * {@code Call} (one command and its reply), {@code LettucePubSub} (one connection for
  * subscriptions), {@code OwnedClient} (the client that we start and stop ourselves).
  *
  * <p>On a cluster: {@code ClusterTransport} (who gets a command, and what an answer means), {@code

@@ -350,15 +350,13 @@ final class HintChannelsIT {
   @Test
   void ready_withoutConnection_isFalse_andLaterTrueAgain() throws Exception {
     proxy.refuse(true);
-    assertThat(get(transport.subscribe(CHANNEL, message -> {}).ready())).isFalse();
-    // Within the pause after a failed attempt no other is made.
-    assertThat(
-            transport.subscribe(CHANNEL, message -> {}).ready().toCompletableFuture().getNow(null))
-        .isFalse();
-    assertThat(transport.hints().size()).isZero();
+    AtomicInteger hints = new AtomicInteger();
+    HintSubscription early = transport.subscribe(CHANNEL, message -> hints.incrementAndGet());
+    assertThat(get(early.ready())).isFalse();
     proxy.heal();
 
-    until(() -> get(transport.subscribe(CHANNEL, message -> {}).ready()));
+    until(() -> hints.get() == 1);
+    assertThat(get(transport.subscribe(CHANNEL, message -> {}).ready())).isTrue();
   }
 
   @Test

@@ -110,10 +110,7 @@ public final class OpenFailures {
     }
     SSLException tls = Causes.first(chain, SSLException.class);
     if (tls != null) {
-      return "TLS failed ("
-          + secrets.summary(tls)
-          + "): check that the port speaks TLS, that the JVM's trust store knows the issuer of the"
-          + " server's certificate, and that the certificate names the host";
+      return tlsFailure(tls, secrets);
     }
     if (Causes.first(chain, UnknownHostException.class) != null
         || Causes.first(chain, UnresolvedAddressException.class) != null) {
@@ -137,6 +134,20 @@ public final class OpenFailures {
         ? "it closed the connection before it answered: check that it is Redis, and whether its"
             + " port speaks TLS (then the URI must begin with rediss://)"
         : summary;
+  }
+
+  /** Says why one more connection of an open store could not be made. */
+  public static String connectFailure(Throwable failed, Secrets secrets) {
+    List<Throwable> chain = Causes.of(failed);
+    SSLException tls = Causes.first(chain, SSLException.class);
+    return tls == null ? secrets.summary(chain.get(chain.size() - 1)) : tlsFailure(tls, secrets);
+  }
+
+  private static String tlsFailure(SSLException failed, Secrets secrets) {
+    return "TLS failed ("
+        + secrets.summary(failed)
+        + "): check that the port speaks TLS, that the JVM's trust store knows the issuer of the"
+        + " server's certificate, and that the certificate names the host";
   }
 
   private String refusal(String answer) {

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /** A loopback proxy that imitates the endpoint of a managed service in front of a real server. */
 @NullMarked
 public final class ManagedEndpoint implements AutoCloseable {
+  /** As a rewritten command, closes the connection instead. */
+  public static final List<String> HANG_UP = List.of("HANG UP");
+
   private final ServerSocket listener = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
   private final List<Session> sessions = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -136,6 +139,10 @@ public final class ManagedEndpoint implements AutoCloseable {
             in.skipNBytes(2);
           }
           words = replacement == null ? commands.apply(words) : replacement;
+          if (words.equals(HANG_UP)) {
+            close();
+            return;
+          }
           StringBuilder out = new StringBuilder(words.isEmpty() ? "" : "*" + words.size() + "\r\n");
           words.forEach(word -> out.append("$" + word.length() + "\r\n" + word + "\r\n"));
           server.getOutputStream().write(out.toString().getBytes(ISO_8859_1));

@@ -12,6 +12,7 @@ import dev.paddock.Cache;
 import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
+import dev.paddock.Paddock;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisClusterProcess.SlotMigration;
 import dev.paddock.testkit.RedisServerProcess;
@@ -42,6 +43,28 @@ final class ManagedClusterIT extends ClientSuite {
   @AfterAll
   static void stop() {
     cluster.close();
+  }
+
+  @Test
+  void close_withSubscriptions_logsNoWarning() {
+    LeaseLock holding = lock(cluster.uri());
+    LeaseLock waiting = lock(cluster.uri());
+    Paddock paddock = paddock(client.store(cluster.uri()), LIMIT);
+    assertCaches(strings(paddock).nearMaxEntries(10).build(), "quiet");
+    Lease lease = holding.tryAcquire("quiet", LEASE).orElseThrow();
+    var next = waiting.tryAcquireAsync("quiet", LEASE.waitTime(LIMIT));
+    until(() -> hasChannels("SHARDCHANNELS") && hasChannels("CHANNELS"));
+    lease.close();
+    next.join().orElseThrow().close();
+    Warnings warnings = closing(new Warnings());
+    waiting.close();
+    paddock.close();
+    assertThat(warnings.lines()).isEmpty();
+  }
+
+  private static boolean hasChannels(String kind) {
+    return cluster.nodes().stream()
+        .anyMatch(node -> !List.of().equals(node.console().command("PUBSUB", kind)));
   }
 
   private SlotMigration beginMigrating(byte[] key) {

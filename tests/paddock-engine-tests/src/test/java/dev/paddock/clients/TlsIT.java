@@ -11,6 +11,8 @@ import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SelfSignedCertificate;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,32 +31,62 @@ final class TlsIT extends ClientSuite {
   @Test
   void issuerAndHostName_areVerified_unlessTheUriSaysOtherwise() throws IOException {
     String port = freePort();
-    try {
-      closing(
-          RedisServerProcess.start(
-              RedisServerProcess.installed(),
-              "--tls-port",
-              port,
-              "--tls-auth-clients",
-              "no",
-              "--tls-cert-file",
-              certificate.certificate().toString(),
-              "--tls-key-file",
-              certificate.key().toString()));
-    } catch (IllegalStateException e) {
-      abort("no redis-server with TLS is installed: " + e.getMessage());
-    }
+    start(port);
     assertThatThrownBy(() -> cache("valkeys://127.0.0.1:" + port))
         .hasMessageContaining("TLS failed");
     assertCaches(cache("rediss://localhost:" + port + "?verifyPeer=NONE").build(), "k");
 
-    set("javax.net.ssl.trustStore", certificate.store().toString());
-    set("javax.net.ssl.trustStorePassword", SelfSignedCertificate.STORE_PASSWORD);
+    trustTheIssuer();
 
     assertLocks(lock("valkeys://127.0.0.1:" + port), "job");
     assertThatThrownBy(() -> cache("rediss://localhost:" + port))
         .hasMessageContaining("TLS failed");
     assertCaches(cache("rediss://localhost:" + port + "?verifyPeer=CA").build(), "k");
+  }
+
+  @Test
+  void clusterThatAnnouncesAnotherName_failsWithTheTlsError() throws IOException {
+    String port = freePort();
+    RedisServerProcess node =
+        start(
+            port,
+            "--cluster-enabled",
+            "yes",
+            "--tls-cluster",
+            "yes",
+            "--tls-ca-cert-file",
+            certificate.certificate().toString(),
+            "--cluster-port",
+            freePort(),
+            "--cluster-announce-ip",
+            "localhost");
+    node.console().command("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+    until(() -> node.console().text("CLUSTER", "INFO").contains("cluster_state:ok"));
+    trustTheIssuer();
+    assertLocks(lock("rediss://127.0.0.1:" + port + "?verifyPeer=CA"), "job");
+
+    assertThatThrownBy(() -> lock("rediss://127.0.0.1:" + port))
+        .hasMessageContaining("TLS failed")
+        .hasMessageContaining("localhost");
+  }
+
+  private RedisServerProcess start(String tlsPort, String... more) {
+    List<String> settings = new ArrayList<>(List.of(more));
+    settings.addAll(List.of("--tls-port", tlsPort, "--tls-auth-clients", "no"));
+    settings.addAll(List.of("--tls-cert-file", certificate.certificate().toString()));
+    settings.addAll(List.of("--tls-key-file", certificate.key().toString()));
+    try {
+      return closing(
+          RedisServerProcess.start(
+              RedisServerProcess.installed(), settings.toArray(String[]::new)));
+    } catch (IllegalStateException e) {
+      return abort("no redis-server with TLS is installed: " + e.getMessage());
+    }
+  }
+
+  private void trustTheIssuer() {
+    set("javax.net.ssl.trustStore", certificate.store().toString());
+    set("javax.net.ssl.trustStorePassword", SelfSignedCertificate.STORE_PASSWORD);
   }
 
   private void set(String property, String value) {

@@ -1,0 +1,182 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.jedis;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import dev.paddock.redis.internal.PubSubConnection;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import redis.clients.jedis.CommandArguments;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Protocol.Command;
+import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.exceptions.JedisException;
+
+/** A pub/sub connection of Jedis. A thread of its own reads it, and the workers write to it. */
+final class JedisPubSubConnection implements PubSubConnection {
+  /*
+   * The socket's timeout ends a connection whose server has vanished, and one that nobody has used
+   * for a while. Pings keep it off as long as there are subscriptions.
+   */
+  private static final long PING_NANOS = 15_000_000_000L;
+  private static final int SILENCE_MILLIS = 40_000;
+
+  @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
+  private record Request(boolean subscribe, byte[] channel) {}
+
+  private final Opening opening;
+  private final Connection connection;
+  private final boolean sharded;
+  private final Events events;
+  private final Queue<Request> unsent = new ConcurrentLinkedQueue<>();
+
+  /** An error names no channel, so it belongs to the oldest of these. */
+  private final Queue<Request> unanswered = new ConcurrentLinkedQueue<>();
+
+  private final AtomicBoolean flushQueued = new AtomicBoolean();
+  private final ReentrantLock writing = new ReentrantLock();
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile boolean subscribed;
+
+  private JedisPubSubConnection(
+      Opening opening, Connection connection, boolean sharded, Events events) {
+    this.opening = opening;
+    this.connection = connection;
+    this.sharded = sharded;
+    this.events = events;
+  }
+
+  /** Adapts a way to connect, which blocks. */
+  static Connector connector(Opening opening, boolean sharded, Supplier<Connection> connect) {
+    return events ->
+        opening
+            .workers()
+            .runAlone(
+                "paddock-jedis-hints",
+                () -> {
+                  // Closing returns the connection to the pool that it may be from.
+                  try (Connection connection = connect.get()) {
+                    new JedisPubSubConnection(opening, connection, sharded, events).serve();
+                  } catch (RuntimeException e) {
+                    events.failed(e);
+                  }
+                });
+  }
+
+  private void serve() {
+    try {
+      connection.setSoTimeout(SILENCE_MILLIS);
+      events.opened(this);
+      pingLater();
+      while (!closed.get()) {
+        read();
+      }
+    } finally {
+      // Even if another thread is about to: a subscribed connection must not return to a pool.
+      closed.set(true);
+      OnceConnection.abort(connection);
+    }
+  }
+
+  private void read() {
+    Object reply;
+    try {
+      reply = connection.getUnflushedObject();
+    } catch (JedisDataException e) {
+      Request request = unanswered.poll();
+      if (request != null) {
+        events.rejected(request.channel(), String.valueOf(e.getMessage()));
+      }
+      return;
+    }
+    if (reply instanceof List<?> words
+        && words.size() == 3
+        && words.get(0) instanceof byte[] type
+        && words.get(1) instanceof byte[] channel) {
+      if (words.get(2) instanceof byte[] message) {
+        events.message(channel, message);
+      } else if (words.get(2) instanceof Long count) {
+        subscribed = count > 0;
+        confirmed(channel, !new String(type, US_ASCII).endsWith("unsubscribe"));
+      }
+    }
+  }
+
+  private void confirmed(byte[] channel, boolean subscribe) {
+    Request oldest = unanswered.peek();
+    if (oldest != null
+        && oldest.subscribe() == subscribe
+        && Arrays.equals(oldest.channel(), channel)) {
+      unanswered.poll();
+    }
+    events.confirmed(channel, subscribe);
+  }
+
+  @Override
+  public void send(boolean subscribe, byte[] channel) {
+    unsent.add(new Request(subscribe, channel));
+    // One task at most, so that a burst of subscriptions cannot occupy all workers.
+    if (flushQueued.compareAndSet(false, true)) {
+      opening.workers().run(() -> write(this::sendQueued));
+    }
+  }
+
+  private void sendQueued() {
+    flushQueued.set(false);
+    for (Request request = unsent.poll(); request != null; request = unsent.poll()) {
+      Command command;
+      if (sharded) {
+        command = request.subscribe() ? Command.SSUBSCRIBE : Command.SUNSUBSCRIBE;
+      } else {
+        command = request.subscribe() ? Command.SUBSCRIBE : Command.UNSUBSCRIBE;
+      }
+      unanswered.add(request);
+      connection.sendCommand(new CommandArguments(command).add(request.channel()));
+    }
+  }
+
+  private void pingLater() {
+    opening.workers().runLater(opening.environment(), this::ping, PING_NANOS);
+  }
+
+  private void ping() {
+    if (subscribed) {
+      write(() -> connection.sendCommand(Command.PING));
+    }
+    if (!closed.get()) {
+      pingLater();
+    }
+  }
+
+  private void write(Runnable commands) {
+    writing.lock();
+    try {
+      if (!closed.get()) {
+        commands.run();
+        connection.getMany(0); // Flushes.
+      }
+    } catch (JedisException e) {
+      events.failed(e);
+    } finally {
+      writing.unlock();
+    }
+  }
+
+  @Override
+  public CompletionStage<?> close() {
+    if (closed.compareAndSet(false, true)) {
+      OnceConnection.abort(connection);
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+}

@@ -1,0 +1,118 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+import dev.paddock.spi.Environment;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.EventExecutorGroup;
+import io.netty.util.concurrent.Future;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Knows the channels of one client, including those that are still connecting. Netty logs stack
+ * traces if such a channel meets an event loop that has ended. Thread-safe.
+ */
+final class ChannelTracker {
+  private static final AttributeKey<CompletableFuture<Void>> STARTED =
+      AttributeKey.valueOf(ChannelTracker.class, "started");
+  private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final Environment environment;
+  private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
+  private final Map<Bootstrap, CompletableFuture<Void>> starting = new ConcurrentHashMap<>();
+  private final Set<EventExecutorGroup> eventLoops = ConcurrentHashMap.newKeySet();
+  private volatile boolean closing;
+
+  ChannelTracker(Environment environment) {
+    this.environment = environment;
+  }
+
+  /** Notes a new connection before it has a channel, or makes it fail if the client is closing. */
+  void starting(Bootstrap bootstrap) {
+    CompletableFuture<Void> started = new CompletableFuture<>();
+    starting.put(bootstrap, started);
+    // A connection may fail before it has a channel.
+    bounded(started).thenRun(() -> starting.remove(bootstrap));
+    if (closing) {
+      started.complete(null);
+      throw new IllegalStateException("the store is closed");
+    }
+    eventLoops.add(bootstrap.config().group());
+    bootstrap.attr(STARTED, started);
+  }
+
+  void add(Channel channel) {
+    channels.add(channel);
+    Future<?> unused = channel.closeFuture().addListener(closed -> channels.remove(channel));
+    CompletableFuture<Void> started = channel.attr(STARTED).get();
+    if (started != null) {
+      started.complete(null);
+    }
+  }
+
+  void close(Predicate<Channel> which) {
+    for (Channel channel : channels) {
+      if (which.test(channel)) {
+        Future<?> unused = channel.close();
+      }
+    }
+  }
+
+  /**
+   * Lets connection attempts reach their event loops, and then closes all channels. Lettuce's
+   * connections must be closed already, so that no further reconnect begins.
+   *
+   * @param reconnectWorkers where Lettuce may be starting a reconnect right now
+   */
+  CompletionStage<Void> closeAll(EventExecutorGroup reconnectWorkers) {
+    closing = true;
+    return bounded(
+        CompletableFuture.allOf(starting.values().toArray(new CompletableFuture<?>[0]))
+            .thenCompose(done -> drain(List.of(reconnectWorkers)))
+            .thenCompose(done -> drain(eventLoops))
+            .thenRun(() -> close(channel -> true))
+            .thenCompose(done -> drain(eventLoops))
+            // Closing a channel queues its handlers' work as another task.
+            .thenCompose(done -> drain(eventLoops)));
+  }
+
+  private CompletionStage<Void> bounded(CompletableFuture<Void> step) {
+    try {
+      Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_NANOS);
+      return step.whenComplete((nothing, failure) -> timer.cancel());
+    } catch (RejectedExecutionException e) {
+      // Without timers, the step ends when the client's threads get to it.
+      return step;
+    }
+  }
+
+  /** Completes when each thread has finished the tasks that it has now. */
+  private static CompletableFuture<Void> drain(Collection<EventExecutorGroup> groups) {
+    List<CompletableFuture<Void>> all = new ArrayList<>();
+    for (EventExecutorGroup group : groups) {
+      for (EventExecutor thread : group) {
+        try {
+          all.add(CompletableFuture.runAsync(() -> {}, thread));
+        } catch (RejectedExecutionException e) {
+          // The application has ended its threads already.
+        }
+      }
+    }
+    return CompletableFuture.allOf(all.toArray(new CompletableFuture<?>[0]));
+  }
+}

@@ -1,0 +1,144 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+import dev.paddock.redis.internal.Causes;
+import dev.paddock.redis.internal.PubSubConnection;
+import dev.paddock.spi.Environment;
+import io.lettuce.core.RedisChannelHandler;
+import io.lettuce.core.RedisCommandExecutionException;
+import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.pubsub.RedisPubSubAdapter;
+import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
+import io.lettuce.core.pubsub.api.async.RedisPubSubAsyncCommands;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/**
+ * A pub/sub connection of Lettuce. It is closed when it is lost, because Lettuce would reconnect
+ * without a growing backoff, and resubscribe to all channels in one command that a cluster refuses.
+ */
+final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
+    implements PubSubConnection, RedisConnectionStateListener {
+  private final StatefulRedisPubSubConnection<byte[], byte[]> connection;
+  private final boolean sharded;
+  private final Events events;
+  private final Runnable cleanUp;
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  private LettucePubSub(
+      StatefulRedisPubSubConnection<byte[], byte[]> connection,
+      boolean sharded,
+      Events events,
+      Runnable cleanUp) {
+    this.connection = connection;
+    this.sharded = sharded;
+    this.events = events;
+    this.cleanUp = cleanUp;
+  }
+
+  /**
+   * Connects in the background.
+   *
+   * @param connect may block or throw
+   * @param cleanUp runs once the connection has failed to open or is closed
+   */
+  static void open(
+      Environment environment,
+      boolean sharded,
+      Events events,
+      Supplier<CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>>> connect,
+      Runnable cleanUp) {
+    Connecting.start(
+        environment,
+        connect,
+        (connection, failure) -> {
+          if (connection == null) {
+            cleanUp.run();
+            events.failed(failure);
+          } else {
+            new LettucePubSub(connection, sharded, events, cleanUp).begin();
+          }
+        });
+  }
+
+  private void begin() {
+    connection.addListener((RedisPubSubAdapter<byte[], byte[]>) this);
+    connection.addListener((RedisConnectionStateListener) this);
+    events.opened(this);
+    if (!connection.isOpen()) {
+      events.failed(null);
+    }
+  }
+
+  @Override
+  public void send(boolean subscribe, byte[] channel) {
+    RedisPubSubAsyncCommands<byte[], byte[]> commands = connection.async();
+    CompletionStage<Void> reply;
+    try {
+      if (sharded) {
+        reply = subscribe ? commands.ssubscribe(channel) : commands.sunsubscribe(channel);
+      } else {
+        reply = subscribe ? commands.subscribe(channel) : commands.unsubscribe(channel);
+      }
+    } catch (RuntimeException e) {
+      reply = CompletableFuture.failedFuture(e);
+    }
+    reply.exceptionally(
+        failure -> {
+          Throwable error = Causes.first(Causes.of(failure), RedisCommandExecutionException.class);
+          if (error == null) {
+            events.failed(failure);
+          } else {
+            events.rejected(channel, String.valueOf(error.getMessage()));
+          }
+          return null;
+        });
+  }
+
+  @Override
+  public CompletionStage<?> close() {
+    return closed.compareAndSet(false, true)
+        ? Connecting.close(connection).whenComplete((nothing, failure) -> cleanUp.run())
+        : CompletableFuture.completedFuture(null);
+  }
+
+  @Override
+  public void onRedisDisconnected(RedisChannelHandler<?, ?> source) {
+    events.failed(null);
+  }
+
+  @Override
+  public void message(byte[] channel, byte[] message) {
+    events.message(channel, message);
+  }
+
+  @Override
+  public void smessage(byte[] channel, byte[] message) {
+    events.message(channel, message);
+  }
+
+  @Override
+  public void subscribed(byte[] channel, long count) {
+    events.confirmed(channel, true);
+  }
+
+  @Override
+  public void ssubscribed(byte[] channel, long count) {
+    events.confirmed(channel, true);
+  }
+
+  @Override
+  public void unsubscribed(byte[] channel, long count) {
+    events.confirmed(channel, false);
+  }
+
+  @Override
+  public void sunsubscribed(byte[] channel, long count) {
+    events.confirmed(channel, false);
+  }
+}

@@ -1,0 +1,40 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.internal;
+
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** One pub/sub connection of a client library. It never reconnects, and no method blocks. */
+public interface PubSubConnection {
+  /** Sends SUBSCRIBE or UNSUBSCRIBE, or their sharded forms. */
+  void send(boolean subscribe, byte[] channel);
+
+  /** Closes the connection. Idempotent. */
+  CompletionStage<?> close();
+
+  /** Opens connections to one server. */
+  @FunctionalInterface
+  interface Connector {
+    /** Starts to connect, without blocking, and later reports {@code opened} or {@code failed}. */
+    void connect(Events events);
+  }
+
+  /** Receives what happens on one connection, on any thread. */
+  interface Events {
+    void opened(PubSubConnection connection);
+
+    void message(byte[] channel, byte[] message);
+
+    /** The server has confirmed a subscription, or has ended one. */
+    void confirmed(byte[] channel, boolean subscribed);
+
+    /** The server has answered the last command for a channel with an error. */
+    void rejected(byte[] channel, String error);
+
+    /** The connection is lost or could not be opened. Only the first call counts. */
+    void failed(@Nullable Throwable cause);
+  }
+}

@@ -1,0 +1,93 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.internal;
+
+import dev.paddock.spi.Environment;
+import java.lang.System.Logger.Level;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Explains why subscriptions to one server fail. Each kind of warning is rate-limited. */
+public final class SubscriptionLog {
+  private static final System.Logger log = System.getLogger("dev.paddock.redis");
+  private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
+  private static final int FAILURES_BEFORE_WARNING = 3;
+
+  private final Environment environment;
+  private final String server;
+  private final Secrets secrets;
+  private final OpenFailures.ClientErrors client;
+  private final Map<String, Long> warnedAt = new ConcurrentHashMap<>();
+
+  /** The server's name begins each message, as in "Redis at host:6379". */
+  public SubscriptionLog(
+      Environment environment, String server, Secrets secrets, OpenFailures.ClientErrors client) {
+    this.environment = environment;
+    this.server = server;
+    this.secrets = secrets;
+    this.client = client;
+  }
+
+  void rejected(String error) {
+    String advice = "";
+    if (error.startsWith("NOPERM")) {
+      advice = " Grant the ACL user access to Paddock's channels.";
+    } else if (error.startsWith("OOM")) {
+      advice = " It is out of memory: raise maxmemory or set an eviction policy.";
+    }
+    if (level(advice) != Level.WARNING) {
+      log.log(Level.DEBUG, () -> server + " refused a subscription: " + secrets.shown(error));
+      return;
+    }
+    log.log(
+        Level.WARNING,
+        server
+            + " refuses subscriptions; waiters poll instead."
+            + advice
+            + " Redis replied: "
+            + secrets.shown(error));
+  }
+
+  /** Takes the number of connections in a row that ended without a subscription. */
+  void connectionFailed(@Nullable Throwable cause, int inARow) {
+    List<Throwable> chain = cause == null ? List.of() : Causes.of(cause);
+    // The store reports an outage itself.
+    boolean warn = inARow >= FAILURES_BEFORE_WARNING && chain.stream().noneMatch(this::isOutage);
+    log.log(
+        warn ? level("connection") : Level.DEBUG,
+        () ->
+            "Cannot keep a pub/sub connection to "
+                + server
+                + "; waiters poll instead. Check maxclients, and that any proxy forwards"
+                + " SUBSCRIBE. Cause: "
+                + (cause == null
+                    ? "the server closed the connection"
+                    : OpenFailures.connectFailure(cause, secrets)));
+  }
+
+  private boolean isOutage(Throwable cause) {
+    return client.isTimeout(cause)
+        || cause instanceof UnknownHostException
+        // Its subclasses are failures to connect; the class itself is a reset.
+        || (cause instanceof SocketException && cause.getClass() != SocketException.class);
+  }
+
+  void listenerThrew(Throwable thrown) {
+    log.log(level("listener"), "a pub/sub listener threw an exception", thrown);
+  }
+
+  private Level level(String kind) {
+    long now = environment.nanoTime();
+    Long last = warnedAt.putIfAbsent(kind, now);
+    return last == null || (now - last >= INTERVAL_NANOS && warnedAt.replace(kind, last, now))
+        ? Level.WARNING
+        : Level.DEBUG;
+  }
+}

@@ -1,0 +1,417 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.internal;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.HintSubscription;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves all subscriptions to one server over one connection, which the first of them opens.
+ * Thread-safe; listeners run on the client's threads.
+ */
+public final class Subscriptions {
+  /*
+   * A topic is a channel that has listeners, or that the server has yet to forget. settle() compares
+   * what is wanted with what the server has confirmed, and has at most one command per topic in
+   * flight. So commands need no order among threads, and the last wish wins.
+   *
+   * A lost connection is replaced after a backoff, which only a lasting connection resets. The new
+   * one knows no channel. A listener whose ready() completed before the confirmation then gets an
+   * empty message, because it may have missed some.
+   *
+   * Neither the client nor a listener nor the completion of a stage runs under the lock. It is a
+   * monitor because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
+   */
+  private static final byte[] NOTHING = {};
+  private static final long BACKOFF_MIN_NANOS = 20_000_000;
+  private static final long BACKOFF_MAX_NANOS = 1_000_000_000;
+  private static final long LASTING_NANOS = 5_000_000_000L;
+
+  private enum State {
+    UNSUBSCRIBED,
+    SUBSCRIBING,
+    SUBSCRIBED,
+    UNSUBSCRIBING,
+    /** The server refused for now, and a timer will try again. */
+    REFUSED
+  }
+
+  private final Environment environment;
+  private final long readyNanos;
+  private final SubscriptionLog log;
+  private final PubSubConnection.Connector connector;
+
+  private final Object lock = new Object();
+  private final Map<ByteBuffer, Topic> topics = new ConcurrentHashMap<>(); // written under the lock
+
+  // Guarded by the lock.
+  private @Nullable Session session;
+  private boolean backingOff;
+  private long backoffNanos = BACKOFF_MIN_NANOS;
+  private boolean unreachable;
+  private int fruitless;
+  private boolean closed;
+
+  /**
+   * Opens no connection yet.
+   *
+   * @param readyNanos how long {@code ready()} waits for the server's confirmation
+   */
+  public Subscriptions(
+      Environment environment,
+      long readyNanos,
+      SubscriptionLog log,
+      PubSubConnection.Connector connector) {
+    this.environment = environment;
+    this.readyNanos = readyNanos;
+    this.log = log;
+    this.connector = connector;
+  }
+
+  public HintSubscription subscribe(byte[] channel, ChannelListener listener) {
+    Subscription subscription;
+    boolean hopeless;
+    boolean ended;
+    synchronized (lock) {
+      ended = closed;
+      subscription = new Subscription(closed ? new Topic(channel) : topic(channel), listener);
+      subscription.topic.listeners.add(subscription);
+      hopeless = (backingOff && unreachable) || subscription.topic.state == State.REFUSED;
+    }
+    if (ended) {
+      subscription.lost(false);
+    } else if (hopeless) {
+      subscription.ready.complete(false);
+    }
+    connect();
+    settle(subscription.topic);
+    if (!subscription.ready.isDone()) {
+      Environment.Timer timer = schedule(() -> subscription.ready.complete(false), readyNanos);
+      if (timer == null) {
+        subscription.ready.complete(false);
+      } else {
+        var unused = subscription.ready.whenComplete((ready, never) -> timer.cancel());
+      }
+    }
+    return subscription;
+  }
+
+  private Topic topic(byte[] channel) {
+    byte[] own = channel.clone();
+    return topics.computeIfAbsent(ByteBuffer.wrap(own), key -> new Topic(own));
+  }
+
+  private void connect() {
+    Session next;
+    synchronized (lock) {
+      if (closed || backingOff || session != null || topics.isEmpty()) {
+        return;
+      }
+      next = new Session();
+      session = next;
+    }
+    try {
+      connector.connect(next);
+    } catch (RuntimeException e) {
+      next.failed(e);
+    }
+  }
+
+  private void endBackoff() {
+    synchronized (lock) {
+      backingOff = false;
+    }
+    connect();
+  }
+
+  /** Sends what is needed to bring a topic to the wanted state. */
+  private void settle(Topic topic) {
+    PubSubConnection connection = null;
+    List<Subscription> confirmed = List.of();
+    boolean wanted;
+    synchronized (lock) {
+      wanted = !topic.listeners.isEmpty();
+      if (topic.state == State.SUBSCRIBING || topic.state == State.UNSUBSCRIBING) {
+        return;
+      }
+      if (wanted && topic.state == State.SUBSCRIBED) {
+        confirmed = List.copyOf(topic.listeners);
+      } else if (!wanted && topic.state != State.SUBSCRIBED) {
+        topics.remove(ByteBuffer.wrap(topic.channel), topic);
+      } else if (topic.state != State.REFUSED && session != null && session.connection != null) {
+        connection = session.connection;
+        topic.state = wanted ? State.SUBSCRIBING : State.UNSUBSCRIBING;
+      }
+    }
+    confirmed.forEach(each -> each.ready.complete(true));
+    if (connection != null) {
+      connection.send(wanted, topic.channel);
+    }
+  }
+
+  private void retry(Topic topic) {
+    synchronized (lock) {
+      if (topic.state == State.REFUSED) {
+        topic.state = State.UNSUBSCRIBED;
+      }
+    }
+    settle(topic);
+  }
+
+  /** Forgets a topic and returns its listeners. Called under the lock. */
+  private List<Subscription> drop(Topic topic) {
+    List<Subscription> listeners = List.copyOf(topic.listeners);
+    topic.listeners.clear();
+    topic.state = State.UNSUBSCRIBED;
+    topics.remove(ByteBuffer.wrap(topic.channel), topic);
+    return listeners;
+  }
+
+  private long jittered(long nanos) {
+    return nanos / 2 + Math.floorMod(environment.randomLong(), nanos / 2);
+  }
+
+  /** Returns null if the environment is closed, which means that the store is closing. */
+  private Environment.@Nullable Timer schedule(Runnable task, long delayNanos) {
+    try {
+      return environment.schedule(task, delayNanos);
+    } catch (RejectedExecutionException e) {
+      return null;
+    }
+  }
+
+  /** Replaces an open connection, for example because the primary has moved. */
+  public void reconnect() {
+    Session current;
+    synchronized (lock) {
+      current = isUp() ? session : null;
+    }
+    if (current != null) {
+      current.failed(null);
+    }
+  }
+
+  public boolean isUp() {
+    synchronized (lock) {
+      return session != null && session.connection != null;
+    }
+  }
+
+  /** Counts the channels that are wanted, or that the server has yet to forget. */
+  public int size() {
+    return topics.size();
+  }
+
+  /** Ends all subscriptions, without blocking. */
+  public CompletionStage<?> close() {
+    PubSubConnection connection;
+    List<Subscription> ended = new ArrayList<>();
+    synchronized (lock) {
+      closed = true;
+      connection = session == null ? null : session.connection;
+      session = null;
+      topics.values().forEach(topic -> ended.addAll(drop(topic)));
+    }
+    ended.forEach(each -> each.lost(false));
+    return connection == null ? CompletableFuture.completedFuture(null) : connection.close();
+  }
+
+  private static final class Topic {
+    final byte[] channel;
+    final List<Subscription> listeners = new CopyOnWriteArrayList<>(); // written under the lock
+    State state = State.UNSUBSCRIBED; // guarded by the lock
+    boolean wasConfirmed; // guarded by the lock
+
+    Topic(byte[] channel) {
+      this.channel = channel;
+    }
+  }
+
+  private final class Subscription implements HintSubscription {
+    final Topic topic;
+    final ChannelListener listener;
+    final CompletableFuture<Boolean> ready = new CompletableFuture<>();
+
+    Subscription(Topic topic, ChannelListener listener) {
+      this.topic = topic;
+      this.listener = listener;
+    }
+
+    @Override
+    public CompletionStage<Boolean> ready() {
+      return ready;
+    }
+
+    @Override
+    public void close() {
+      boolean removed;
+      synchronized (lock) {
+        removed = topic.listeners.remove(this);
+      }
+      if (removed) {
+        settle(topic);
+      }
+      ready.complete(false);
+    }
+
+    void lost(boolean refused) {
+      ready.complete(false);
+      listener.lost(refused);
+    }
+
+    void deliver(byte[] message) {
+      try {
+        listener.message(message);
+      } catch (RuntimeException | Error e) {
+        log.listenerThrew(e);
+      }
+    }
+  }
+
+  /** One connection. Whatever it reports after it was replaced changes nothing. */
+  private final class Session implements PubSubConnection.Events {
+    // Guarded by the lock.
+    @Nullable PubSubConnection connection;
+    long openedNanos;
+
+    @Override
+    public void opened(PubSubConnection opened) {
+      boolean current;
+      synchronized (lock) {
+        current = equals(session);
+        if (current) {
+          connection = opened;
+          openedNanos = environment.nanoTime();
+        }
+      }
+      if (current) {
+        topics.values().forEach(Subscriptions.this::settle);
+      } else {
+        opened.close();
+      }
+    }
+
+    @Override
+    public void message(byte[] channel, byte[] message) {
+      Topic topic = topics.get(ByteBuffer.wrap(channel));
+      if (topic != null) {
+        topic.listeners.forEach(each -> each.deliver(message));
+      }
+    }
+
+    @Override
+    public void confirmed(byte[] channel, boolean subscribed) {
+      Topic topic;
+      List<Subscription> late = List.of();
+      List<Subscription> moved = List.of();
+      synchronized (lock) {
+        if (!equals(session)) {
+          return;
+        }
+        topic = topic(channel);
+        if (subscribed) {
+          topic.state = State.SUBSCRIBED;
+          topic.wasConfirmed = true;
+          fruitless = 0;
+          late = topic.listeners.stream().filter(each -> each.ready.isDone()).toList();
+        } else if (topic.state == State.UNSUBSCRIBING) {
+          topic.state = State.UNSUBSCRIBED;
+        } else if (topic.state == State.SUBSCRIBED) {
+          // A server ends a sharded subscription by itself when the slot leaves.
+          moved = drop(topic);
+        }
+      }
+      moved.forEach(each -> each.lost(false));
+      late.forEach(each -> each.deliver(NOTHING));
+      settle(topic);
+    }
+
+    @Override
+    public void rejected(byte[] channel, String error) {
+      if (ConnectionPolicy.callsForReconnect(error)) {
+        failed(new IllegalStateException(error));
+        return;
+      }
+      boolean elsewhere = error.matches("(?s)(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\\b.*");
+      Topic topic;
+      List<Subscription> ended = List.of();
+      State state;
+      synchronized (lock) {
+        topic = topics.get(ByteBuffer.wrap(channel));
+        if (topic == null || !equals(session)) {
+          return;
+        }
+        state = topic.state;
+        if (state == State.UNSUBSCRIBING) {
+          // The server may go on sending, but subscribing twice does no harm.
+          topic.state = State.UNSUBSCRIBED;
+        } else if (state == State.SUBSCRIBING) {
+          // Listeners that were once confirmed rely on the channel, and would not ask again.
+          if (elsewhere || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
+            ended = drop(topic);
+          } else {
+            topic.state = State.REFUSED;
+          }
+        }
+      }
+      if (state == State.SUBSCRIBING) {
+        if (!elsewhere) {
+          log.rejected(error);
+        }
+        ended.forEach(each -> each.lost(!elsewhere));
+        topic.listeners.forEach(each -> each.ready.complete(false));
+        if (!topic.listeners.isEmpty()) {
+          schedule(() -> retry(topic), jittered(BACKOFF_MAX_NANOS));
+        }
+      }
+      settle(topic);
+    }
+
+    @Override
+    public void failed(@Nullable Throwable cause) {
+      PubSubConnection lost;
+      List<Subscription> waiting = new ArrayList<>();
+      long delay;
+      int inARow;
+      synchronized (lock) {
+        if (!equals(session)) {
+          return;
+        }
+        session = null;
+        lost = connection;
+        unreachable = lost == null;
+        if (lost != null && environment.nanoTime() - openedNanos >= LASTING_NANOS) {
+          backoffNanos = BACKOFF_MIN_NANOS;
+        }
+        delay = backoffNanos;
+        backoffNanos = Math.min(2 * backoffNanos, BACKOFF_MAX_NANOS);
+        backingOff = true;
+        inARow = ++fruitless;
+        topics.values().removeIf(topic -> topic.listeners.isEmpty());
+        for (Topic topic : topics.values()) {
+          topic.state = State.UNSUBSCRIBED;
+          waiting.addAll(topic.listeners);
+        }
+      }
+      log.connectionFailed(cause, inARow);
+      if (lost == null) {
+        waiting.forEach(each -> each.ready.complete(false));
+      } else {
+        lost.close();
+      }
+      schedule(Subscriptions.this::endBackoff, jittered(delay));
+    }
+  }
+}

@@ -1,0 +1,111 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.Cache;
+import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.ManagedEndpoint;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A server or proxy that refuses subscriptions, or closes the connection on them. */
+final class SubscriptionFaultsIT extends ClientSuite {
+  private static final String OOM = "OOM command not allowed when used memory > 'maxmemory'.";
+
+  private RedisServerProcess server;
+  private ManagedEndpoint endpoint;
+  private Warnings warnings;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = closing(RedisServerProcess.start());
+    endpoint = closing(new ManagedEndpoint(server.port()));
+    warnings = closing(new Warnings());
+  }
+
+  private void onSubscribe(Supplier<List<String>> instead) {
+    endpoint.commands = words -> words.get(0).equals("SUBSCRIBE") ? instead.get() : words;
+  }
+
+  private Cache<String, String> nearCache() {
+    Cache<String, String> cache = cache(endpoint.uri()).nearMaxEntries(10).build();
+    cache.put("k", "old");
+    assertThat(cache.getIfPresent("k")).isEqualTo("old");
+    return cache;
+  }
+
+  private boolean isSubscribed() {
+    return !List.of().equals(server.console().command("PUBSUB", "CHANNELS"));
+  }
+
+  @Test
+  void connectionClosedOnSubscribe_isReplacedWithGrowingPauses() {
+    List<Long> attempts = new CopyOnWriteArrayList<>();
+    onSubscribe(
+        () -> {
+          attempts.add(System.nanoTime());
+          return ManagedEndpoint.HANG_UP;
+        });
+    nearCache();
+    until(() -> attempts.size() >= 8);
+
+    assertThat(Duration.ofNanos(attempts.get(7) - attempts.get(0)))
+        .isGreaterThan(Duration.ofSeconds(1));
+    assertThat(warnings.containing("Cannot keep a pub/sub connection")).hasSize(1);
+    endpoint.commands = words -> words;
+    until(this::isSubscribed);
+  }
+
+  @Test
+  void fullServer_isNamedAsTheCauseOnce() {
+    AtomicInteger refusals = new AtomicInteger();
+    onSubscribe(
+        () -> {
+          refusals.incrementAndGet();
+          return ManagedEndpoint.error(OOM);
+        });
+    nearCache();
+    until(() -> refusals.get() >= 2);
+
+    assertThat(warnings.containing("refuses subscriptions"))
+        .singleElement()
+        .asString()
+        .contains("out of memory")
+        .doesNotContain("ACL");
+  }
+
+  @Test
+  void resubscriptionThatIsRefused_isRetried() {
+    nearCache();
+    until(this::isSubscribed);
+    AtomicInteger refusals = new AtomicInteger();
+    onSubscribe(
+        () -> {
+          refusals.incrementAndGet();
+          return ManagedEndpoint.error(OOM);
+        });
+    endpoint.disconnect();
+    until(() -> refusals.get() >= 1 && !isSubscribed());
+    endpoint.commands = words -> words;
+
+    until(this::isSubscribed);
+  }
+
+  @Test
+  void missingPermission_getsAclAdvice() {
+    server.console().command("ACL", "SETUSER", "default", "resetchannels");
+    nearCache();
+
+    until(() -> warnings.containing("Grant the ACL user access").size() == 1);
+  }
+}

@@ -1,0 +1,207 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.redis.internal.ChannelListener;
+import dev.paddock.redis.internal.PubSubConnection;
+import dev.paddock.redis.internal.Secrets;
+import dev.paddock.redis.internal.SubscriptionLog;
+import dev.paddock.redis.internal.Subscriptions;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/** The bookkeeping and backoff of both clients, on a scripted connection in virtual time. */
+final class SubscriptionsTest {
+  private static final byte[] CHANNEL = "c".getBytes(UTF_8);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final VirtualEnvironment environment = new VirtualEnvironment(1);
+  private final List<PubSubConnection.Events> attempts = new ArrayList<>();
+  private final List<String> sent = new ArrayList<>();
+  private final List<String> heard = new ArrayList<>();
+  private final Subscriptions subscriptions =
+      new Subscriptions(
+          environment,
+          Duration.ofMinutes(1).toNanos(),
+          new SubscriptionLog(environment, "Redis", Secrets.unknown(), error -> false),
+          attempts::add);
+
+  private HintSubscription subscribe() {
+    return subscriptions.subscribe(
+        CHANNEL,
+        new ChannelListener() {
+          @Override
+          public void message(byte[] message) {
+            heard.add(message.length == 0 ? "missed" : new String(message, UTF_8));
+          }
+
+          @Override
+          public void lost(boolean refused) {
+            heard.add(refused ? "refused" : "lost");
+          }
+        });
+  }
+
+  private PubSubConnection.Events server() {
+    return attempts.get(attempts.size() - 1);
+  }
+
+  private void accept() {
+    server()
+        .opened(
+            new PubSubConnection() {
+              @Override
+              public void send(boolean subscribe, byte[] channel) {
+                sent.add(subscribe ? "SUBSCRIBE" : "UNSUBSCRIBE");
+              }
+
+              @Override
+              public CompletionStage<?> close() {
+                sent.add("close");
+                return CompletableFuture.completedFuture(null);
+              }
+            });
+  }
+
+  private HintSubscription established() {
+    HintSubscription subscription = subscribe();
+    accept();
+    server().confirmed(CHANNEL, true);
+    assertThat(subscription.ready()).isCompletedWithValue(true);
+    sent.clear();
+    return subscription;
+  }
+
+  /** Drops the connection, and returns how long it takes until the next one is accepted. */
+  private Duration dropAndRestore() {
+    int before = attempts.size();
+    long start = environment.nanoTime();
+    server().failed(null);
+    environment.runUntil(() -> attempts.size() > before, SECOND);
+    accept();
+    server().confirmed(CHANNEL, true);
+    return Duration.ofNanos(environment.nanoTime() - start);
+  }
+
+  @Test
+  void backoff_growsToASecond_andOnlyALastingConnectionResetsIt() {
+    established();
+    assertThat(dropAndRestore()).isBetween(Duration.ofMillis(10), Duration.ofMillis(20));
+    for (int i = 0; i < 10; i++) {
+      dropAndRestore();
+    }
+    assertThat(dropAndRestore()).isBetween(Duration.ofMillis(500), SECOND);
+    environment.advance(Duration.ofSeconds(5));
+    assertThat(dropAndRestore()).isLessThanOrEqualTo(Duration.ofMillis(20));
+    assertThat(heard).hasSize(13).containsOnly("missed");
+  }
+
+  @Test
+  void backoff_holdsForNewListeners_andEndsWithTheLast() {
+    HintSubscription first = subscribe();
+    server().failed(new ConnectException());
+    assertThat(first.ready()).isCompletedWithValue(false);
+    first.close();
+    HintSubscription second = subscribe();
+    assertThat(second.ready()).isCompletedWithValue(false);
+    second.close();
+    environment.advance(Duration.ofMinutes(5));
+
+    assertThat(attempts).hasSize(1);
+    assertThat(subscriptions.size()).isZero();
+    assertThat(environment.pendingTimers()).isZero();
+  }
+
+  @Test
+  void subscribe_duringAnUnsubscribe_waitsForItsOwnConfirmation() {
+    established().close();
+    HintSubscription next = subscribe();
+    server().confirmed(CHANNEL, false);
+    assertThat(next.ready()).isNotDone();
+    server().confirmed(CHANNEL, true);
+
+    assertThat(next.ready()).isCompletedWithValue(true);
+    assertThat(sent).containsExactly("UNSUBSCRIBE", "SUBSCRIBE");
+    assertThat(heard).isEmpty();
+  }
+
+  @Test
+  void replacedConnection_changesNothing() {
+    established();
+    PubSubConnection.Events old = server();
+    dropAndRestore();
+    old.confirmed(CHANNEL, false);
+    old.failed(null);
+
+    assertThat(sent).containsExactly("close", "SUBSCRIBE");
+    assertThat(heard).containsExactly("missed");
+  }
+
+  @Test
+  void slotThatLeaves_endsTheSubscriptionWithoutRefusal() {
+    established();
+    server().confirmed(CHANNEL, false);
+    subscribe();
+    server().rejected(CHANNEL, "MOVED 1 127.0.0.1:7001");
+
+    assertThat(heard).containsExactly("lost", "lost");
+    assertThat(subscriptions.size()).isZero();
+  }
+
+  @Test
+  void missingPermission_endsANewSubscription() {
+    subscribe();
+    accept();
+    server().rejected(CHANNEL, "NOPERM no access");
+    environment.advance(Duration.ofMinutes(5));
+
+    assertThat(heard).containsExactly("refused");
+    assertThat(sent).containsExactly("SUBSCRIBE");
+  }
+
+  @Test
+  void revokedPermission_isRetriedUntilItReturns() {
+    established();
+    server().failed(null);
+    environment.advance(SECOND);
+    accept();
+    server().rejected(CHANNEL, "NOPERM no access");
+    assertThat(sent).containsExactly("close", "SUBSCRIBE");
+    environment.advance(SECOND);
+    server().confirmed(CHANNEL, true);
+
+    assertThat(sent).containsExactly("close", "SUBSCRIBE", "SUBSCRIBE");
+    assertThat(heard).containsExactly("missed");
+  }
+
+  @Test
+  void refusedUnsubscribe_leavesNothingBehind() {
+    established().close();
+    server().rejected(CHANNEL, "NOPERM no access");
+
+    assertThat(sent).containsExactly("UNSUBSCRIBE");
+    assertThat(subscriptions.size()).isZero();
+  }
+
+  @Test
+  void connection_thatOpensAfterClose_isClosed() {
+    HintSubscription subscription = subscribe();
+    subscriptions.close();
+    accept();
+
+    assertThat(subscription.ready()).isCompletedWithValue(false);
+    assertThat(sent).containsExactly("close");
+  }
+}
