@@ -114,7 +114,8 @@ public final class Problems {
               "Cached values can't be used. If Redis is reachable, allow MGET and the pdk:* keys"
                   + " in the ACL.";
           case NOTIFICATIONS_UNAVAILABLE ->
-              "Changes are noticed later. If Redis is reachable, allow pub/sub on the pdk:* channels.";
+              "Changes are noticed later. If Redis is reachable, check that it has free memory and"
+                  + " connections, and allows pub/sub on the pdk:* channels.";
           case VALUES_UNREADABLE ->
               "Such values are reloaded. Check that the codec reads what it writes and that all"
                   + " processes use the same schema version.";
