@@ -69,6 +69,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   /** The greatest token in any reply. A promoted replica may know neither it nor a later time. */
   private final AtomicLong greatestToken = new AtomicLong();
 
+  private volatile boolean hasRequestedLease;
+
   private RedisLeaseStore(
       RedisTransport transport,
       Environment environment,
@@ -246,6 +248,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
 
   @Override
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
+    hasRequestedLease = true;
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
     LeaseLine line = lines.get(request.name());
     byte[] turn =
@@ -359,12 +362,13 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private CompletionStage<Boolean> end(
       LeaseScript script, String name, byte[][] args, LeaseReplies.Decoder<Boolean> found) {
     byte[][] keys = LeaseKeys.leaseOnly(name);
-    return LeaseResends.send(
-        transport,
-        keys[0],
-        name,
-        () -> call(script, "RELEASE", name, keys, args, found),
-        Boolean::booleanValue);
+    Supplier<CompletionStage<Boolean>> command =
+        () -> call(script, "RELEASE", name, keys, args, found);
+    // A tool that only releases has no holder to mislead, and its first connection to a cluster
+    // node would look like a reconnect.
+    return hasRequestedLease
+        ? LeaseResends.send(transport, keys[0], name, command, Boolean::booleanValue)
+        : command.get();
   }
 
   @Override
