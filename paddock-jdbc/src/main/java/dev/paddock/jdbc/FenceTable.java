@@ -15,21 +15,31 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * Lets a transaction write whatever it likes, if its fencing token is good enough: one table holds
- * the last token for each resource, so that the other tables need no columns for it.
+ * Protects a whole SQL transaction with a fencing token, so that a lock holder whose lease has
+ * expired cannot overwrite its successor's work. One table stores the highest token of each
+ * resource, and your own tables need no extra columns.
  *
- * <p>Guaranteed: {@link #pass} locks the resource's row until the transaction ends, so what is
- * written after it in the same transaction is written under the token. Not guaranteed: anything
- * about writes before it, in other transactions, or by who does not ask. Make it the first
- * statement.
+ * <pre>{@code
+ * connection.setAutoCommit(false);
+ * if (FenceTable.create().pass(connection, "order-17", lease).accepted()) {
+ *   updateOrder(connection);
+ *   connection.commit();
+ * } else {
+ *   connection.rollback();
+ * }
+ * }</pre>
  *
- * <p>Immutable and thread-safe; runs on the calling thread. For PostgreSQL, MySQL (InnoDB), MariaDB
- * (InnoDB) and H2. Under isolations that work on a snapshot (PostgreSQL's {@code REPEATABLE READ}
- * and {@code SERIALIZABLE}) a transaction that began before the later holder's commit fails with an
- * {@link SQLException}, which refuses it as well.
+ * <p>{@link #pass} locks the resource's row until the transaction ends. Call it before you read or
+ * write the protected data. It does not protect earlier statements, or stop writers that skip it.
+ *
+ * <p>Supports PostgreSQL, H2, and MySQL and MariaDB with InnoDB. Under PostgreSQL's {@code
+ * REPEATABLE READ} and {@code SERIALIZABLE}, a transaction whose snapshot predates a later holder's
+ * commit gets an {@link SQLException} instead of a rejection.
+ *
+ * <p>Instances are immutable and thread-safe. Statements run on the calling thread.
  */
 public final class FenceTable {
-  /** The name of the table, unless another is chosen. */
+  /** The default table name. */
   public static final String NAME = "paddock_fence";
 
   private static final String RESOURCE_TYPE =
@@ -44,31 +54,22 @@ public final class FenceTable {
     this.row = FencedRow.in(table).key("resource").fence("token", "owner").build();
   }
 
-  /**
-   * Uses the table {@value #NAME}.
-   *
-   * @return the table
-   */
+  /** Returns a fence on the table {@value #NAME}. The table must exist; see {@link #ddl}. */
   public static FenceTable create() {
     return named(NAME);
   }
 
   /**
-   * Uses a table of another name.
+   * Returns a fence on a table with another name.
    *
-   * @param table its name, with a schema or without
-   * @return the table
-   * @throws IllegalArgumentException if it is no name
+   * @param table the unquoted table name, optionally with a schema
+   * @throws IllegalArgumentException if the name is not a plain SQL identifier
    */
   public static FenceTable named(String table) {
     return new FenceTable(table);
   }
 
-  /**
-   * Returns the statement that makes the table, for the application's migrations.
-   *
-   * @return SQL for all the databases named above
-   */
+  /** Returns the {@code CREATE TABLE} statement for your migrations, on any supported database. */
   public String ddl() {
     return "CREATE TABLE "
         + table
@@ -90,15 +91,16 @@ public final class FenceTable {
   }
 
   /**
-   * Compares the lease's token with the last one, and takes it as the last one if it is good
-   * enough. If it is rejected, roll back and write nothing.
+   * Checks a lease's fencing token and stores it if it is accepted. A token is accepted if it is
+   * higher than the stored one, or equal and from the same lease. After a rejection, roll back.
    *
-   * @param connection in a transaction, auto-commit off
-   * @param resource what the transaction writes to; at most 200 characters
-   * @param lease whose token counts; whether it is still valid does not
+   * @param connection a connection with auto-commit off
+   * @param resource the name of the protected data, up to 200 characters
+   * @param lease supplies the token; it is not checked for expiry
    * @return whether the transaction may write
-   * @throws SQLException if the database fails
-   * @throws IllegalStateException if auto-commit is on: the row would be unlocked at once
+   * @throws SQLException if a statement fails
+   * @throws IllegalStateException if auto-commit is on, which would release the row lock
+   *     immediately
    */
   public FenceOutcome pass(Connection connection, String resource, Lease lease)
       throws SQLException {
@@ -106,17 +108,18 @@ public final class FenceTable {
   }
 
   /**
-   * Compares a token with the last one, and takes it as the last one if it is good enough. If it is
-   * rejected, roll back and write nothing.
+   * Like {@link #pass(Connection, String, Lease)}, for a token that was received from another
+   * process.
    *
-   * @param connection in a transaction, auto-commit off
-   * @param resource what the transaction writes to; at most 200 characters
-   * @param token the fencing token; at least 1
-   * @param uniqueId of the lease that has the token; 32 characters
+   * @param connection a connection with auto-commit off
+   * @param resource the name of the protected data, up to 200 characters
+   * @param token the {@linkplain Lease#fencingToken fencing token}
+   * @param uniqueId the lease's {@linkplain Lease#uniqueId unique id}, which has 32 characters
    * @return whether the transaction may write
-   * @throws SQLException if the database fails
+   * @throws SQLException if a statement fails
    * @throws IllegalArgumentException if the token is less than 1
-   * @throws IllegalStateException if auto-commit is on: the row would be unlocked at once
+   * @throws IllegalStateException if auto-commit is on, which would release the row lock
+   *     immediately
    */
   public FenceOutcome pass(Connection connection, String resource, long token, String uniqueId)
       throws SQLException {
@@ -154,19 +157,19 @@ public final class FenceTable {
   }
 
   /**
-   * Refuses all tokens up to this one from now on. When changing the lease store, pass {@link
+   * Rejects all tokens up to and including a floor, once the transaction commits. A higher stored
+   * token is kept. When you move to another lock store, pass {@link
    * dev.paddock.LeaseLock#tokenFloor} of the new token epoch to reject holders from the old store.
-   * Never lowers what is refused.
    *
-   * @param connection in a transaction, auto-commit off
-   * @param resource what is written to; at most 200 characters
-   * @param floor the greatest token that is refused; at least 1
-   * @throws SQLException if the database fails
-   * @throws IllegalArgumentException if it is less than 1
+   * @param connection a connection with auto-commit off
+   * @param resource the name of the protected data, up to 200 characters
+   * @param floor the highest token to reject
+   * @throws SQLException if a statement fails
+   * @throws IllegalArgumentException if the floor is less than 1
    * @throws IllegalStateException if auto-commit is on
    */
   public void raiseFloor(Connection connection, String resource, long floor) throws SQLException {
-    // Nobody's: an equal token is refused to everybody.
+    // No lease has this id, so a token equal to the floor is rejected too.
     pass(connection, resource, floor, "-".repeat(32));
   }
 }

@@ -21,25 +21,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes rows that carry the fencing token of their last write, and refuses a write with a smaller
- * one.
+ * Writes a table row only if the writer's fencing token is current, so that a lock holder whose
+ * lease has expired cannot overwrite its successor's data.
  *
- * <p>Guaranteed: the comparison and the write are one statement, so no other write comes between. A
- * row accepts a token greater than its own, or equal from the same lease; so a holder that was
- * paused past its lease changes nothing once its successor has written. Not guaranteed: anything
- * about rows that are written by other means, or deleted.
+ * <pre>{@code
+ * FencedRow board = FencedRow.in("board").key("region").values("posts").build();
+ * if (!board.write(connection, lease, List.of(region), List.of(posts)).accepted()) {
+ *   // A later holder has written this row.
+ * }
+ * }</pre>
  *
- * <p>The statement is {@code UPDATE table SET values, fence, fence_owner WHERE key AND (fence IS
- * NULL OR fence < token OR (fence = token AND fence_owner = id))}, and an {@code INSERT} where
- * there is no such row. Works on PostgreSQL, MySQL, MariaDB and H2, and by plain SQL on others. The
- * fence column is a {@code BIGINT}, the owner column has room for 32 characters; both may be null.
+ * <p>The table needs two nullable columns: {@code fence BIGINT} and {@code fence_owner CHAR(32)}. A
+ * write is accepted if its token is higher than the row's, or equal and from the same lease. One
+ * statement compares and writes, and a missing row is inserted. The fence does not stop other SQL
+ * from changing the row, and deleting a row deletes its token. To protect several rows or tables,
+ * use {@link FenceTable}.
  *
- * <p>Immutable and thread-safe. Runs on the calling thread and in the connection's transaction,
- * whatever its isolation: what a stricter one refuses is an {@link SQLException} as usual. An
- * update that found no row is followed by an insert; if that meets a row which was inserted
- * meanwhile, it is taken back to a savepoint and the update repeated. In a transaction on MySQL or
- * MariaDB one conditional {@code INSERT ... ON DUPLICATE KEY UPDATE} is used instead, because
- * updating a missing row there locks the gap around it and deadlocks with writers of other rows.
+ * <p>Supports PostgreSQL, MySQL, MariaDB and H2. Writes join the connection's transaction at any
+ * isolation level, and a serialization failure is an ordinary {@link SQLException}. In a
+ * transaction on MySQL or MariaDB, the statement is an {@code INSERT ... ON DUPLICATE KEY UPDATE},
+ * which avoids gap locks but fires insert triggers for existing rows too.
+ *
+ * <p>Instances are immutable and thread-safe. Statements run on the calling thread.
  */
 public final class FencedRow {
   /** Names are pasted into SQL, so they are names and nothing else. */
@@ -98,11 +101,11 @@ public final class FencedRow {
   }
 
   /**
-   * Starts to describe a table.
+   * Starts building a writer for a table.
    *
-   * @param table its name, with a schema or without; letters, digits, {@code _} and {@code $}
-   * @return a builder
-   * @throws IllegalArgumentException if the name holds anything else
+   * @param table the unquoted table name, optionally with a schema
+   * @throws IllegalArgumentException if the name has characters other than letters, digits, {@code
+   *     _} and {@code $}
    */
   public static Builder in(String table) {
     return new Builder(checked(table, "table"));
@@ -120,7 +123,7 @@ public final class FencedRow {
     return name;
   }
 
-  /** Describes a table. Not thread-safe. */
+  /** Names the columns of a {@link FencedRow}. Not thread-safe. */
   public static final class Builder {
     private final String table;
     private final List<String> keys = new ArrayList<>();
@@ -133,11 +136,9 @@ public final class FencedRow {
     }
 
     /**
-     * Adds columns that together identify one row. They need a unique constraint.
+     * Adds key columns. At least one is required, and together they need a unique constraint.
      *
-     * @param columns at least one in all
-     * @return this
-     * @throws IllegalArgumentException if one is no name
+     * @throws IllegalArgumentException if a name is not a plain SQL identifier
      */
     public Builder key(String... columns) {
       for (String column : columns) {
@@ -147,11 +148,9 @@ public final class FencedRow {
     }
 
     /**
-     * Adds columns that are written.
+     * Adds the columns that each write sets.
      *
-     * @param columns any number
-     * @return this
-     * @throws IllegalArgumentException if one is no name
+     * @throws IllegalArgumentException if a name is not a plain SQL identifier
      */
     public Builder values(String... columns) {
       for (String column : columns) {
@@ -161,12 +160,11 @@ public final class FencedRow {
     }
 
     /**
-     * Names the columns of the fence.
+     * Sets the names of the two fence columns.
      *
-     * @param token a {@code BIGINT}; {@code fence} by default
-     * @param uniqueId at least 32 characters; {@code fence_owner} by default
-     * @return this
-     * @throws IllegalArgumentException if one is no name
+     * @param token the {@code BIGINT} column for the token; {@code fence} by default
+     * @param uniqueId the column for the lease's 32-character id; {@code fence_owner} by default
+     * @throws IllegalArgumentException if a name is not a plain SQL identifier
      */
     public Builder fence(String token, String uniqueId) {
       fence = checked(token, "column");
@@ -175,10 +173,9 @@ public final class FencedRow {
     }
 
     /**
-     * Ends the description.
+     * Returns the writer, without accessing the database.
      *
-     * @return what writes such rows
-     * @throws IllegalStateException if no key was named
+     * @throws IllegalStateException if no key column was added
      */
     public FencedRow build() {
       if (keys.isEmpty()) {
@@ -190,17 +187,17 @@ public final class FencedRow {
   }
 
   /**
-   * Updates the row, or inserts it, unless a later holder has written it.
+   * Updates or inserts a row, unless a later lock holder has written it.
    *
-   * @param connection whose transaction it is part of
-   * @param lease whose token counts; whether it is still valid does not
-   * @param key values of the key columns, in their order; not null
-   * @param columns values of the other columns, in their order; may be null
+   * @param connection the write joins its transaction, if it has one
+   * @param lease supplies the token; it is not checked for expiry
+   * @param key the values of the key columns, in order; none may be null
+   * @param columns the values of the other columns, in order; they may be null
    * @return whether the row was written
-   * @throws SQLException if the database fails
-   * @throws IllegalArgumentException if there are more or fewer values than columns
-   * @throws IllegalStateException if the key identifies more than one row: roll back, and give the
-   *     table a unique constraint
+   * @throws SQLException if a statement fails
+   * @throws IllegalArgumentException if the number of values is wrong, or a key value is null
+   * @throws IllegalStateException if the key matches several rows; roll back and add a unique
+   *     constraint
    */
   public FenceOutcome write(
       Connection connection, Lease lease, List<?> key, List<? extends @Nullable Object> columns)
@@ -209,19 +206,20 @@ public final class FencedRow {
   }
 
   /**
-   * Updates the row, or inserts it, unless a later holder has written it.
+   * Like {@link #write(Connection, Lease, List, List)}, for a token that was received from another
+   * process.
    *
-   * @param connection whose transaction it is part of
-   * @param token the fencing token; at least 1
-   * @param uniqueId of the lease that has the token
-   * @param key values of the key columns, in their order; not null
-   * @param columns values of the other columns, in their order; may be null
+   * @param connection the write joins its transaction, if it has one
+   * @param token the {@linkplain Lease#fencingToken fencing token}
+   * @param uniqueId the lease's {@linkplain Lease#uniqueId unique id}
+   * @param key the values of the key columns, in order; none may be null
+   * @param columns the values of the other columns, in order; they may be null
    * @return whether the row was written
-   * @throws SQLException if the database fails
-   * @throws IllegalArgumentException if there are more or fewer values than columns, or the token
-   *     is less than 1
-   * @throws IllegalStateException if the key identifies more than one row: roll back, and give the
-   *     table a unique constraint
+   * @throws SQLException if a statement fails
+   * @throws IllegalArgumentException if the number of values is wrong, a key value is null, or the
+   *     token is less than 1
+   * @throws IllegalStateException if the key matches several rows; roll back and add a unique
+   *     constraint
    */
   public FenceOutcome write(
       Connection connection,
@@ -396,6 +394,7 @@ public final class FencedRow {
       }
       if (before != null) {
         connection.rollback(before);
+        connection.releaseSavepoint(before);
       }
       return e;
     }

@@ -16,13 +16,26 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transactional outbox for cache invalidations, on PostgreSQL, MySQL, MariaDB or H2.
+ * A transactional outbox that makes cache invalidations survive a crash of the application or a
+ * Redis failover. Supports PostgreSQL, MySQL, MariaDB and H2.
  *
- * <p>An invalidation is a row in the caller's transaction and is delivered right after the commit.
- * Each outbox also runs a relay, which delivers the rows that any process left behind and repeats
- * retained rows after Redis restarts or fails over.
+ * <pre>{@code
+ * Outbox outbox = Outbox.newBuilder("shop", dataSource, paddock).build();
  *
- * <p>Thread-safe. Close it before the Paddock and the connection pool.
+ * connection.setAutoCommit(false);
+ * OutboxTransaction tx = outbox.on(connection);
+ * updatePost(connection, id);
+ * tx.invalidate(cache, id);
+ * tx.commit(); // commits, then invalidates
+ * }</pre>
+ *
+ * <p>Each invalidation is a row in your transaction and is delivered right after the commit. A
+ * background <em>relay</em> delivers the rows that any process left behind, and repeats recent rows
+ * after Redis restarts or fails over. Create the table first, in a migration or with {@link
+ * #createTable(DataSource)}.
+ *
+ * <p>An outbox is thread-safe. Build one per process, and close it before the Paddock and the
+ * connection pool.
  */
 public final class Outbox implements AutoCloseable {
   private static final String DEFAULT_TABLE = "paddock_outbox";
@@ -111,8 +124,9 @@ public final class Outbox implements AutoCloseable {
   @FunctionalInterface
   public interface CustomHandler {
     /**
-     * Returns once Redis has confirmed the change, or throws to have it retried. Must be
-     * idempotent, and may block for up to a minute.
+     * Returns once Redis has confirmed the change, or throws to have it retried. Must be idempotent
+     * and thread-safe. Up to eight calls run concurrently, and equal calls may be merged. A call
+     * that has not returned a minute after it was queued is retried.
      */
     void deliver(String cache, byte[] payload);
   }

@@ -21,11 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The invalidations of one database transaction. Each call inserts its rows immediately, so they
- * commit or roll back with the other changes. Reusable after the transaction ends; not thread-safe.
+ * Records the cache invalidations of one database transaction. Get one from {@link Outbox#on}.
  *
- * <p>Rolling back to a savepoint removes the rows, but {@link #afterCommit} still sends their
- * invalidations, which costs a cache miss.
+ * <p>Each call inserts its rows immediately, unless you call {@link #deferInserts}. The rows commit
+ * or roll back with your other changes. After a rollback to a savepoint, {@link #afterCommit} still
+ * sends the invalidations that were undone, which costs a cache miss.
+ *
+ * <p>An instance can be reused after its transaction ends. It is not thread-safe.
  */
 public final class OutboxTransaction {
   /** Further rows are left to the relay. */

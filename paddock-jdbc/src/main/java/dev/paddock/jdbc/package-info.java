@@ -6,9 +6,10 @@
  * Fenced writes and transactional invalidations on SQL databases.
  *
  * <ul>
- *   <li>{@link dev.paddock.jdbc.FencedRow}: rows that carry the fencing token of their last write;
- *   <li>{@link dev.paddock.jdbc.FenceTable}: one token for any writes of a transaction;
- *   <li>{@link dev.paddock.jdbc.Outbox}: invalidations that commit with a transaction.
+ *   <li>{@link dev.paddock.jdbc.FencedRow} protects single rows from a lock holder whose lease has
+ *       expired;
+ *   <li>{@link dev.paddock.jdbc.FenceTable} protects a whole transaction in the same way;
+ *   <li>{@link dev.paddock.jdbc.Outbox} commits cache invalidations together with your data.
  * </ul>
  */
 @NullMarked
