@@ -55,7 +55,7 @@ enum OutboxDialect {
   /** Whether single statements at this level see only committed rows and never abort a writer. */
   boolean suitsRelay(int isolation) {
     return isolation == Connection.TRANSACTION_READ_COMMITTED
-        || (this == MYSQL && isolation == Connection.TRANSACTION_REPEATABLE_READ);
+        || (this == MYSQL && isolation != Connection.TRANSACTION_READ_UNCOMMITTED);
   }
 
   String resource() {

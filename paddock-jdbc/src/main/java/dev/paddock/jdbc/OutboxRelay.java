@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Polls the table: marks delivered rows, delivers abandoned ones, repeats those that Redis may have
  * lost and deletes those past their retention.
  *
- * <p>Rows are selected by state, never by a position, so their commit order does not matter. A poll
- * is a chain of executor tasks and holds no connection while it waits for Redis.
+ * <p>Rows are selected by state, so none is lost if they commit out of order. A poll is a chain of
+ * executor tasks and holds no connection while it waits for Redis.
  */
 final class OutboxRelay {
   private static final long CLAIM_MILLIS = 2_000;
@@ -42,6 +42,7 @@ final class OutboxRelay {
   final OutboxDelivery delivery;
 
   private final OutboxStore store;
+  private final OutboxHeads heads;
   private final Environment env;
   private final OutboxLog log;
   private final long retentionMillis;
@@ -65,6 +66,7 @@ final class OutboxRelay {
       Duration pollInterval) {
     this.store = store;
     this.env = invalidator.environment();
+    this.heads = new OutboxHeads(store, env);
     this.log = new OutboxLog(name, env);
     this.delivery = new OutboxDelivery(invalidator, handler, log);
     this.retentionMillis = retention.toMillis();
@@ -73,7 +75,8 @@ final class OutboxRelay {
   }
 
   void start() throws SQLException {
-    readClock();
+    long roundTripNanos = readClock();
+    heads.read(nowMillis(), roundTripNanos);
     count();
     schedule(0);
   }
@@ -149,13 +152,14 @@ final class OutboxRelay {
    * Handles one batch of each state, so that none starves. Returns whether more work is waiting.
    */
   private CompletableFuture<Boolean> poll() throws SQLException {
-    readClock();
+    long roundTripNanos = readClock();
     markDelivered();
+    List<OutboxRow> first = heads.read(nowMillis(), roundTripNanos);
     if (env.nanoTime() - countedNanos >= backlog.rows() * COUNT_PAUSE_NANOS_PER_ROW) {
       count();
     }
     CompletableFuture<Boolean> more = completedFuture(false);
-    for (OutboxRow head : store.heads()) {
+    for (OutboxRow head : first) {
       more = then(more, before -> visit(head).thenApply(here -> before || here));
     }
     return more;
@@ -166,7 +170,7 @@ final class OutboxRelay {
     if (head.state() < OutboxRow.FINISHED) {
       long latest = backlog.latestDueAt();
       long dueBy = latest > now + writerMillis + CLOCK_STEP_MILLIS ? latest : now;
-      return head.dueAt() <= dueBy ? deliver(head.state(), dueBy) : completedFuture(false);
+      return head.dueAt() <= dueBy ? deliver(head, dueBy) : completedFuture(false);
     }
     if (head.state() == OutboxRow.FINISHED) {
       return completedFuture(purge(head, now));
@@ -184,13 +188,14 @@ final class OutboxRelay {
           log.warn(
               "repeats its retained invalidations",
               "Redis restarted or failed over, or processes with this outbox name use different servers");
-          return deliver(head.state(), Long.MAX_VALUE);
+          return deliver(head, Long.MAX_VALUE);
         });
   }
 
-  private CompletableFuture<Boolean> deliver(long state, long dueBy) throws SQLException {
+  private CompletableFuture<Boolean> deliver(OutboxRow head, long dueBy) throws SQLException {
+    long state = head.state();
     // The latest deliveries are the ones that a failover is most likely to have lost.
-    List<OutboxRow> rows = store.due(state, dueBy, state > OutboxRow.FINISHED);
+    List<OutboxRow> rows = store.due(head, dueBy, state > OutboxRow.FINISHED);
     boolean full = rows.size() == OutboxStore.BATCH;
     // The claim only saves work: delivering a row twice is harmless.
     if (rows.isEmpty() || store.claim(ids(rows), state, dueBy, nowMillis() + CLAIM_MILLIS) == 0) {
@@ -208,7 +213,7 @@ final class OutboxRelay {
   }
 
   private boolean purge(OutboxRow head, long now) throws SQLException {
-    List<OutboxRow> rows = head.dueAt() <= now ? store.due(head.state(), now, false) : List.of();
+    List<OutboxRow> rows = head.dueAt() <= now ? store.due(head, now, false) : List.of();
     if (!rows.isEmpty()) {
       store.delete(ids(rows), head.state());
     }
@@ -221,6 +226,7 @@ final class OutboxRelay {
       byState.computeIfAbsent(receipt.state(), state -> new ArrayList<>()).add(receipt.id());
     }
     for (Map.Entry<Long, List<byte[]>> group : byState.entrySet()) {
+      heads.expect(group.getKey(), nowMillis());
       List<byte[]> ids = group.getValue();
       for (int from = 0; from < ids.size(); from += OutboxStore.BATCH) {
         List<byte[]> batch = ids.subList(from, Math.min(ids.size(), from + OutboxStore.BATCH));
@@ -239,12 +245,15 @@ final class OutboxRelay {
     return state == OutboxRow.FINISHED ? 0 : retentionMillis;
   }
 
-  private void readClock() throws SQLException {
+  /** Returns how long the statement took. */
+  private long readClock() throws SQLException {
+    long began = env.nanoTime();
     clockOffsetMillis = store.nowMillis() - TimeUnit.NANOSECONDS.toMillis(env.nanoTime());
+    return env.nanoTime() - began;
   }
 
   private void count() throws SQLException {
-    backlog = store.backlog();
+    backlog = store.backlog(heads.backlogStart());
     countedNanos = env.nanoTime();
   }
 

@@ -6,6 +6,7 @@ package dev.paddock.jdbc;
 
 import java.sql.SQLException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The committed rows of one outbox, as its relay sees them. Each method is its own transaction. */
 interface OutboxStore {
@@ -17,13 +18,17 @@ interface OutboxStore {
 
   long nowMillis() throws SQLException;
 
-  Backlog backlog() throws SQLException;
+  /** Counts only the rows that are due at or after the given time. */
+  Backlog backlog(long dueFrom) throws SQLException;
 
   /** For each state in ascending order, the row that is due first. */
   List<OutboxRow> heads() throws SQLException;
 
-  /** A batch of rows in a state that are due by then, ordered by their due time. */
-  List<OutboxRow> due(long state, long dueBy, boolean latestFirst) throws SQLException;
+  /** The first row in a state that is due at or after the given time. */
+  @Nullable OutboxRow head(long state, long dueFrom) throws SQLException;
+
+  /** A batch of rows in a head's state, due between its time and the given one, in that order. */
+  List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
   /** Claims those rows that are still in that state and due by then, and returns their number. */
   int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;

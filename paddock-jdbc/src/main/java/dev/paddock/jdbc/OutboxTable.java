@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutboxTable implements OutboxStore {
   private static final String COLUMNS = "id, cache_name, payload, state, due_at";
-  private static final int TIMEOUT_SECONDS = 10;
 
   private final DataSource dataSource;
   private final String table;
@@ -55,13 +55,13 @@ final class OutboxTable implements OutboxStore {
   }
 
   void create() throws SQLException {
-    // On PostgreSQL, even CREATE INDEX IF NOT EXISTS would wait for every open writer.
+    // A user who may not run DDL can still call this once the table exists.
     if (problem() == null) {
       return;
     }
     try {
       for (String statement : dialect.ddl(table).split(";\\s+", -1)) {
-        execute(statement, List.of(), PreparedStatement::execute);
+        execute(statement.replace(";", ""), List.of(), Statement::getUpdateCount);
       }
     } catch (SQLException e) {
       // Another process may have created it at the same time.
@@ -73,7 +73,7 @@ final class OutboxTable implements OutboxStore {
 
   private @Nullable SQLException problem() {
     try {
-      execute(select + "created_at = 0 AND 1 = 0", List.of(name), PreparedStatement::execute);
+      execute(select + "created_at = 0 AND 1 = 0", List.of(name), Statement::getUpdateCount);
       return null;
     } catch (SQLException e) {
       return e;
@@ -110,13 +110,16 @@ final class OutboxTable implements OutboxStore {
   }
 
   @Override
-  public Backlog backlog() throws SQLException {
+  public Backlog backlog(long dueFrom) throws SQLException {
+    // With a list of states, PostgreSQL may read the index entries of all states.
+    String oneState =
+        "SELECT created_at, due_at FROM "
+            + table
+            + " WHERE outbox_name = ? AND state = ? AND due_at >= ?";
     return query(
-            "SELECT COUNT(*), MIN(created_at), MAX(due_at) FROM "
-                + table
-                + " WHERE outbox_name = ? AND state <= "
-                + OutboxRow.CLAIMED,
-            List.of(name),
+            "SELECT COUNT(*), MIN(created_at), MAX(due_at) FROM (%1$s UNION ALL %1$s) backlog"
+                .formatted(oneState),
+            List.of(name, OutboxRow.NEW, dueFrom, name, OutboxRow.CLAIMED, dueFrom),
             row -> new Backlog(row.getLong(1), row.getLong(2), row.getLong(3)))
         .get(0);
   }
@@ -134,11 +137,21 @@ final class OutboxTable implements OutboxStore {
   }
 
   @Override
-  public List<OutboxRow> due(long state, long dueBy, boolean latestFirst) throws SQLException {
+  public @Nullable OutboxRow head(long state, long dueFrom) throws SQLException {
+    List<OutboxRow> first =
+        query(
+            select + "state = ? AND due_at >= ? ORDER BY outbox_name, state, due_at LIMIT 1",
+            List.of(name, state, dueFrom),
+            OutboxTable::row);
+    return first.isEmpty() ? null : first.get(0);
+  }
+
+  @Override
+  public List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException {
     String order = "outbox_name%1$s, state%1$s, due_at%1$s".formatted(latestFirst ? " DESC" : "");
     return query(
-        select + "state = ? AND due_at <= ? ORDER BY " + order + " LIMIT " + BATCH,
-        List.of(name, state, dueBy),
+        select + "state = ? AND due_at BETWEEN ? AND ? ORDER BY " + order + " LIMIT " + BATCH,
+        List.of(name, head.state(), head.dueAt(), dueBy),
         OutboxTable::row);
   }
 
@@ -150,7 +163,17 @@ final class OutboxTable implements OutboxStore {
 
   @Override
   public void mark(List<byte[]> ids, long state, long dueAt) throws SQLException {
-    change(update(), ids, state, dueAt);
+    // A rollback to a savepoint removes rows, and MySQL would lock the gaps that they leave.
+    List<byte[]> existing =
+        dialect == OutboxDialect.MYSQL
+            ? query(
+                "SELECT id FROM " + table + " WHERE" + idIn(ids),
+                padded(ids),
+                row -> row.getBytes(1))
+            : ids;
+    if (!existing.isEmpty()) {
+      change(update(), existing, state, dueAt);
+    }
   }
 
   @Override
@@ -163,15 +186,24 @@ final class OutboxTable implements OutboxStore {
   }
 
   private int change(String start, List<byte[]> ids, Object... values) throws SQLException {
-    // Padding to a power of two keeps the driver's statement cache from filling with variants.
-    int size = Integer.highestOneBit(2 * ids.size() - 1);
     List<Object> parameters = new ArrayList<>(List.of(values));
-    parameters.addAll(ids);
-    parameters.addAll(Collections.nCopies(size - ids.size(), ids.get(0)));
-    return execute(
-        start + " id IN (?" + ", ?".repeat(size - 1) + ")",
-        parameters,
-        PreparedStatement::executeUpdate);
+    parameters.addAll(padded(ids));
+    return execute(start + idIn(ids), parameters, Statement::getUpdateCount);
+  }
+
+  private static String idIn(List<byte[]> ids) {
+    return " id IN (?" + ", ?".repeat(paddedSize(ids) - 1) + ")";
+  }
+
+  private static List<Object> padded(List<byte[]> ids) {
+    List<Object> parameters = new ArrayList<>(ids);
+    parameters.addAll(Collections.nCopies(paddedSize(ids) - ids.size(), ids.get(0)));
+    return parameters;
+  }
+
+  /** Padding to a power of two keeps the driver's statement cache from filling with variants. */
+  private static int paddedSize(List<byte[]> ids) {
+    return Integer.highestOneBit(2 * ids.size() - 1);
   }
 
   private static OutboxRow row(ResultSet row) throws SQLException {
@@ -185,7 +217,7 @@ final class OutboxTable implements OutboxStore {
         sql,
         parameters,
         statement -> {
-          try (ResultSet result = statement.executeQuery()) {
+          try (ResultSet result = statement.getResultSet()) {
             List<T> rows = new ArrayList<>();
             while (result.next()) {
               rows.add(mapper.apply(result));
@@ -195,57 +227,11 @@ final class OutboxTable implements OutboxStore {
         });
   }
 
-  private <T> T execute(
-      String sql, List<Object> parameters, SqlFunction<PreparedStatement, T> action)
+  private <T> T execute(String sql, List<Object> parameters, SqlFunction<Statement, T> result)
       throws SQLException {
     try (Connection connection = dataSource.getConnection();
-        RelaySettings settings = new RelaySettings(connection);
-        PreparedStatement statement = settings.prepare(sql)) {
-      for (int i = 0; i < parameters.size(); i++) {
-        statement.setObject(i + 1, parameters.get(i));
-      }
-      return action.apply(statement);
-    }
-  }
-
-  /** Adjusts a pooled connection for one statement, and restores it. */
-  private final class RelaySettings implements AutoCloseable {
-    private final Connection connection;
-    private final boolean autoCommit;
-    private final int networkTimeout;
-
-    RelaySettings(Connection connection) throws SQLException {
-      this.connection = connection;
-      this.autoCommit = connection.getAutoCommit();
-      this.networkTimeout = connection.getNetworkTimeout();
-    }
-
-    PreparedStatement prepare(String sql) throws SQLException {
-      // Without it, a database that vanished in a failover would stall the relay indefinitely.
-      connection.setNetworkTimeout(Runnable::run, 2 * TIMEOUT_SECONDS * 1000);
-      if (!autoCommit) {
-        connection.setAutoCommit(true);
-      }
-      if (!dialect.suitsRelay(isolation)) {
-        connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-      }
-      PreparedStatement statement = connection.prepareStatement(sql);
-      // H2 would keep the timeout for the connection's next user.
-      if (dialect != OutboxDialect.H2) {
-        statement.setQueryTimeout(TIMEOUT_SECONDS);
-      }
-      return statement;
-    }
-
-    @Override
-    public void close() throws SQLException {
-      if (!dialect.suitsRelay(isolation)) {
-        connection.setTransactionIsolation(isolation);
-      }
-      if (!autoCommit) {
-        connection.setAutoCommit(false);
-      }
-      connection.setNetworkTimeout(Runnable::run, networkTimeout);
+        RelayStatement statement = new RelayStatement(connection, dialect, isolation)) {
+      return result.apply(statement.execute(sql, parameters));
     }
   }
 

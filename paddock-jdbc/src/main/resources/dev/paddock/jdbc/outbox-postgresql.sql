@@ -2,6 +2,7 @@
 -- SPDX-License-Identifier: Apache-2.0
 
 -- Times are milliseconds since 1970 by the database's clock.
+-- The constraint provides the index: a separate statement would block writers even if it exists.
 CREATE TABLE IF NOT EXISTS paddock_outbox (
   id BYTEA NOT NULL PRIMARY KEY,
   outbox_name VARCHAR(100) NOT NULL,
@@ -9,6 +10,6 @@ CREATE TABLE IF NOT EXISTS paddock_outbox (
   payload BYTEA NOT NULL,
   state BIGINT NOT NULL,
   created_at BIGINT NOT NULL,
-  due_at BIGINT NOT NULL
+  due_at BIGINT NOT NULL,
+  CONSTRAINT paddock_outbox_due UNIQUE (outbox_name, state, due_at, id)
 );
-CREATE INDEX IF NOT EXISTS paddock_outbox_due ON paddock_outbox (outbox_name, state, due_at);

@@ -52,6 +52,22 @@ final class OneConnectionPool {
         connection.getNetworkTimeout());
   }
 
+  /** Returns the connection with an observer that runs before each of its methods. */
+  static Connection observed(Connection target, Callable<?> observer) {
+    return (Connection)
+        Proxy.newProxyInstance(
+            OneConnectionPool.class.getClassLoader(),
+            new Class<?>[] {Connection.class},
+            (proxy, method, arguments) -> {
+              observer.call();
+              try {
+                return method.invoke(target, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
   /** Returns the target with one method replaced. */
   static <T, R> T replacing(Class<T> type, T target, String name, Callable<R> replacement) {
     return type.cast(

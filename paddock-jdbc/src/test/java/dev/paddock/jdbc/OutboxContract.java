@@ -11,6 +11,7 @@ import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
+import dev.paddock.spi.Environment;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;
@@ -27,11 +28,15 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The outbox on a real database, with Redis in memory and virtual time. */
 abstract class OutboxContract {
@@ -86,13 +91,22 @@ abstract class OutboxContract {
 
   Outbox start(String name, Invalidator invalidator, Outbox.CustomHandler handler)
       throws SQLException {
+    return start(name, invalidator, handler, UnaryOperator.identity());
+  }
+
+  private Outbox start(
+      String name,
+      Invalidator invalidator,
+      Outbox.CustomHandler handler,
+      UnaryOperator<OutboxStore> decorator)
+      throws SQLException {
     OutboxTable rows = new OutboxTable(pool.dataSource(), table, name);
     OutboxStore store =
         OneConnectionPool.replacing(OutboxStore.class, rows, "nowMillis", this::databaseMillis);
     OutboxRelay relay =
         new OutboxRelay(
             name,
-            store,
+            decorator.apply(store),
             invalidator,
             handler,
             Duration.ofSeconds(RETENTION_SECONDS),
@@ -139,8 +153,12 @@ abstract class OutboxContract {
   }
 
   long rows() throws SQLException {
+    return count(table);
+  }
+
+  long count(String from) throws SQLException {
     try (Statement statement = pooled.createStatement();
-        ResultSet count = statement.executeQuery("SELECT COUNT(*) FROM " + table)) {
+        ResultSet count = statement.executeQuery("SELECT COUNT(*) FROM " + from)) {
       count.next();
       return count.getLong(1);
     }
@@ -289,6 +307,7 @@ abstract class OutboxContract {
 
   @Test
   void poolWithDirtyReadsAndNoAutoCommit_relaySeesOnlyCommittedRows() throws SQLException {
+    int isolation = pooled.getTransactionIsolation();
     pooled.setTransactionIsolation(Connection.TRANSACTION_READ_UNCOMMITTED);
     pooled.setAutoCommit(false);
     Outbox relay = survivor();
@@ -301,6 +320,75 @@ abstract class OutboxContract {
     pooled.rollback();
     pass(3);
     assertThat(relay.state()).isEqualTo(new OutboxState(0, Duration.ZERO, 1, 0, 0, true));
+    pooled.setTransactionIsolation(isolation);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      ints = {Connection.TRANSACTION_READ_UNCOMMITTED, Connection.TRANSACTION_SERIALIZABLE})
+  void failedStatement_leavesTheConnectionUsable(int level) throws SQLException {
+    int isolation = pooled.getTransactionIsolation();
+    pooled.setTransactionIsolation(level);
+    OutboxTable missing = new OutboxTable(pool.dataSource(), "missing", "shop");
+    assertThatThrownBy(missing::heads).isInstanceOf(SQLException.class);
+    assertThat(rows()).isZero();
+    pooled.setTransactionIsolation(isolation);
+  }
+
+  @Test
+  void schemaScript_onAnExistingTable_waitsForNoWriter() throws SQLException {
+    tx.invalidate(cache, "a");
+    for (String statement : OutboxDialect.of(pooled).ddl(table).split(";\\s+", -1)) {
+      sql(statement);
+    }
+    assertThat(commit()).isTrue();
+    assertThat(rows()).isOne();
+  }
+
+  @Test
+  void slowSweeps_becomeRare_andEveryRowIsStillDeliveredRepeatedAndDeleted() throws SQLException {
+    outbox.close();
+    AtomicLong sweeps = new AtomicLong();
+    Environment slowed =
+        OneConnectionPool.replacing(
+            Environment.class, time, "nanoTime", () -> time.nanoTime() + sweeps.get() * 20_000_000);
+    outbox =
+        start(
+            "shop",
+            OneConnectionPool.replacing(
+                Invalidator.class, fleet.paddock().invalidator(), "environment", () -> slowed),
+            null,
+            store ->
+                OneConnectionPool.replacing(
+                    OutboxStore.class,
+                    store,
+                    "heads",
+                    () -> {
+                      sweeps.incrementAndGet();
+                      return store.heads();
+                    }));
+    tx = outbox.on(connection);
+    put("abandoned", "late");
+    InMemoryRedis.Saved snapshot = redis.save();
+    try (Connection slow = connect()) {
+      slow.setAutoCommit(false);
+      outbox.on(slow).invalidate(cache, "late");
+      pass(1);
+      tx.invalidate(cache, "abandoned");
+      connection.commit();
+      pass(2);
+      assertThat(read("abandoned")).isNull();
+      redis.restart(snapshot);
+      pass(2);
+      assertThat(read("abandoned")).isNull();
+      pass(20);
+      assertThat(rows()).isZero();
+      assertThat(sweeps).hasValue(2);
+      slow.commit();
+    }
+    pass(7);
+    assertThat(read("late")).isNull();
+    assertThat(sweeps).hasValue(3);
   }
 
   @Test

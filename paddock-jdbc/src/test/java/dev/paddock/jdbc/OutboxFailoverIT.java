@@ -122,7 +122,7 @@ final class OutboxFailoverIT {
       tx.custom(cache, lost.get(false).get(0), new byte[0]);
       tx.commit();
       OutboxTable table = new OutboxTable(database, "paddock_outbox", "shop");
-      await().atMost(Duration.ofMinutes(1)).until(() -> table.backlog().rows() == 0);
+      await().atMost(Duration.ofMinutes(1)).until(() -> table.backlog(Long.MIN_VALUE).rows() == 0);
       int before = handled.get();
 
       cluster.killMasterOf(stored("0"));

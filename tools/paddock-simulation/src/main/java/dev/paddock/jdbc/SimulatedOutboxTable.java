@@ -20,6 +20,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The committed outbox rows of a simulated database. */
 @NullMarked
@@ -53,8 +54,9 @@ public final class SimulatedOutboxTable implements OutboxStore {
   }
 
   @Override
-  public Backlog backlog() throws SQLException {
-    List<OutboxRow> open = select(row -> row.state() <= OutboxRow.CLAIMED);
+  public Backlog backlog(long dueFrom) throws SQLException {
+    List<OutboxRow> open =
+        select(row -> row.state() <= OutboxRow.CLAIMED && row.dueAt() >= dueFrom);
     return new Backlog(
         open.size(),
         open.stream().mapToLong(row -> requireNonNull(createdAt.get(idOf(row)))).min().orElse(0),
@@ -71,8 +73,16 @@ public final class SimulatedOutboxTable implements OutboxStore {
   }
 
   @Override
-  public List<OutboxRow> due(long state, long dueBy, boolean latestFirst) throws SQLException {
-    return select(row -> row.state() == state && row.dueAt() <= dueBy).stream()
+  public @Nullable OutboxRow head(long state, long dueFrom) throws SQLException {
+    return select(row -> row.state() == state && row.dueAt() >= dueFrom).stream()
+        .findFirst()
+        .orElse(null);
+  }
+
+  @Override
+  public List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException {
+    return select(row -> row.state() == head.state()).stream()
+        .filter(row -> row.dueAt() >= head.dueAt() && row.dueAt() <= dueBy)
         .sorted(latestFirst ? BY_DUE_TIME.reversed() : BY_DUE_TIME)
         .limit(BATCH)
         .toList();

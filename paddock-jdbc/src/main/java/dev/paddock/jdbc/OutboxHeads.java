@@ -1,0 +1,98 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import dev.paddock.spi.Environment;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Finds the first row of each state, without reading the same dead rows in every poll.
+ *
+ * <p>A <em>sweep</em> reads the index from its start, which is normally cheap and runs in every
+ * poll. While an old snapshot is open, the database keeps deleted rows, and a sweep reads them all.
+ * Slow sweeps therefore run less often. In between, each known state is searched from its last
+ * head, or from the recent past. Only a sweep finds a row that commits long after its insert, or
+ * the first rows of a state that only other relays have used.
+ */
+final class OutboxHeads {
+  private static final long LOOK_BACK_MILLIS = 10_000;
+  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
+  private static final long PAUSE_PER_COST = 2_000;
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final int MAX_EMPTY_STATES = 32;
+
+  private final OutboxStore store;
+  private final Environment env;
+
+  /** For each known state, the due time at which its search starts. */
+  private final Map<Long, Long> starts = new ConcurrentSkipListMap<>();
+
+  // Polls never overlap, and each happens before the next.
+  private long sweptNanos;
+  private long costNanos;
+  private long pauseNanos;
+
+  OutboxHeads(OutboxStore store, Environment env) {
+    this.store = store;
+    this.env = env;
+    this.sweptNanos = env.nanoTime();
+  }
+
+  /** Returns the heads by ascending state. The round trip is that of a trivial statement. */
+  List<OutboxRow> read(long nowMillis, long roundTripNanos) throws SQLException {
+    long recent = nowMillis - LOOK_BACK_MILLIS;
+    List<OutboxRow> heads =
+        env.nanoTime() - sweptNanos >= pauseNanos ? sweep(roundTripNanos) : search(recent);
+    if (starts.size() > heads.size() + MAX_EMPTY_STATES) {
+      starts.clear();
+    }
+    starts.replaceAll((state, start) -> recent);
+    starts.put(OutboxRow.NEW, recent);
+    starts.put(OutboxRow.CLAIMED, recent);
+    heads.forEach(head -> starts.put(head.state(), Math.min(head.dueAt(), recent)));
+    return heads;
+  }
+
+  /** Notes that this relay has moved rows to a state. */
+  void expect(long state, long nowMillis) {
+    starts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
+  }
+
+  /** A time before which no known row of the backlog is due. */
+  long backlogStart() {
+    return Math.min(
+        starts.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
+        starts.getOrDefault(OutboxRow.CLAIMED, Long.MIN_VALUE));
+  }
+
+  private List<OutboxRow> sweep(long roundTripNanos) throws SQLException {
+    long began = env.nanoTime();
+    List<OutboxRow> heads = store.heads();
+    sweptNanos = env.nanoTime();
+    long cost = sweptNanos - began - (heads.size() + 1) * roundTripNanos;
+    // One slow sweep may be a pause of this process.
+    long confirmed = Math.min(cost, costNanos);
+    costNanos = cost;
+    pauseNanos = confirmed < SLOW_NANOS ? 0 : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_PER_COST);
+    return heads;
+  }
+
+  private List<OutboxRow> search(long recent) throws SQLException {
+    List<OutboxRow> heads = new ArrayList<>();
+    for (Map.Entry<Long, Long> start : starts.entrySet()) {
+      // The database's clock may have stepped back.
+      OutboxRow head = store.head(start.getKey(), Math.min(start.getValue(), recent));
+      if (head != null) {
+        heads.add(head);
+      }
+    }
+    return heads;
+  }
+}

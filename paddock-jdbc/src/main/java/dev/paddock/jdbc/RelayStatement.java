@@ -1,0 +1,111 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one statement of the relay as a transaction of its own, on a pooled connection.
+ *
+ * <p>It never sets the isolation level of a server's session. Behind a pooler such as PgBouncer,
+ * the next transaction on that session belongs to the application.
+ */
+final class RelayStatement implements AutoCloseable {
+  private static final int TIMEOUT_SECONDS = 10;
+
+  private final Connection connection;
+  private final OutboxDialect dialect;
+  private final int isolation;
+  private final boolean autoCommit;
+  private final int networkTimeout;
+  private @Nullable PreparedStatement statement;
+  private boolean needsRollback;
+
+  /** The isolation level is the one that the pool's connections have. */
+  RelayStatement(Connection connection, OutboxDialect dialect, int isolation) throws SQLException {
+    this.connection = connection;
+    this.dialect = dialect;
+    this.isolation = isolation;
+    this.autoCommit = connection.getAutoCommit();
+    this.networkTimeout = connection.getNetworkTimeout();
+  }
+
+  /** Returns the executed statement, positioned at its result. */
+  Statement execute(String sql, List<Object> parameters) throws SQLException {
+    // Without it, a database that vanished in a failover would stall the relay indefinitely.
+    connection.setNetworkTimeout(Runnable::run, 2 * TIMEOUT_SECONDS * 1000);
+    if (!autoCommit) {
+      connection.setAutoCommit(true);
+    }
+    if (dialect.suitsRelay(isolation)) {
+      return send(sql, parameters);
+    }
+    return switch (dialect) {
+      case POSTGRESQL -> {
+        // One round trip, so that a relay that freezes cannot leave the transaction open.
+        needsRollback = true;
+        Statement results =
+            send("BEGIN ISOLATION LEVEL READ COMMITTED; " + sql + "; COMMIT", parameters);
+        needsRollback = false;
+        results.getMoreResults();
+        yield results;
+      }
+      case MYSQL -> {
+        // This covers only the next transaction. The rollback discards it if none has started.
+        needsRollback = true;
+        command("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+        yield send(sql, parameters);
+      }
+      case H2 -> {
+        // H2 has no level per transaction, and its connections never share a session.
+        connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+        yield send(sql, parameters);
+      }
+    };
+  }
+
+  private Statement send(String sql, List<Object> parameters) throws SQLException {
+    PreparedStatement prepared = connection.prepareStatement(sql);
+    statement = prepared;
+    // H2 would keep the timeout for the connection's next user.
+    if (dialect != OutboxDialect.H2) {
+      prepared.setQueryTimeout(TIMEOUT_SECONDS);
+    }
+    for (int i = 0; i < parameters.size(); i++) {
+      prepared.setObject(i + 1, parameters.get(i));
+    }
+    prepared.execute();
+    return prepared;
+  }
+
+  private void command(String sql) throws SQLException {
+    try (Statement command = connection.createStatement()) {
+      command.execute(sql);
+    }
+  }
+
+  /** Leaves the connection as it was borrowed. */
+  @Override
+  public void close() throws SQLException {
+    if (statement != null) {
+      statement.close();
+    }
+    if (needsRollback) {
+      command("ROLLBACK");
+    }
+    if (dialect == OutboxDialect.H2 && !dialect.suitsRelay(isolation)) {
+      connection.setTransactionIsolation(isolation);
+    }
+    if (!autoCommit) {
+      connection.setAutoCommit(false);
+    }
+    connection.setNetworkTimeout(Runnable::run, networkTimeout);
+  }
+}

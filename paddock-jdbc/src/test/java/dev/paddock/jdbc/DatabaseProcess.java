@@ -1,0 +1,192 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * An installed database server or pooler on a free loopback port, with a folder of its own. The
+ * factories skip the calling suite if the program is missing, unless a variable names it.
+ */
+final class DatabaseProcess {
+  private static final long LIMIT_SECONDS = 120;
+  private static final String USER = System.getProperty("user.name");
+
+  private final Path folder = Files.createTempDirectory("paddock-database");
+  private final int port;
+  private Process process;
+  private String url;
+
+  private DatabaseProcess() throws IOException {
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+  }
+
+  static DatabaseProcess mariaDb() throws IOException, InterruptedException {
+    String advice = "install mariadb-server";
+    String installer = find("mariadb-install-db", advice);
+    String program = find("mariadbd", advice);
+    DatabaseProcess server = new DatabaseProcess();
+    server.run(
+        server.innoDb(installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
+    server.serve(server.innoDbServer(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
+    return server;
+  }
+
+  static DatabaseProcess mySql() throws IOException, InterruptedException {
+    String program = System.getenv("PADDOCK_MYSQL");
+    if (program == null) {
+      String advice = "set PADDOCK_MYSQL to MySQL's mysqld";
+      program = find("mysqld", advice);
+      Process version = new ProcessBuilder(program, "--version").start();
+      assumeFalse(
+          new String(version.getInputStream().readAllBytes(), UTF_8).contains("MariaDB"),
+          "the mysqld on the PATH is MariaDB: " + advice);
+    }
+    String unsynced = "--innodb-flush-method=nosync";
+    DatabaseProcess server = new DatabaseProcess();
+    server.run(server.innoDb(program, "--initialize-insecure", unsynced));
+    server.serve(
+        server.innoDbServer(
+            program, unsynced, "--mysqlx=OFF", "--skip-log-bin", "--performance-schema=OFF"),
+        "jdbc:mysql://127.0.0.1:%d/shop?user=root&createDatabaseIfNotExist=true&sslMode=DISABLED");
+    return server;
+  }
+
+  /**
+   * PgBouncer in transaction mode. Its databases {@code postgres} and {@code single} both lead to
+   * {@code postgres}, the second over a single server session.
+   */
+  static DatabaseProcess pgBouncer(int postgresPort) throws IOException, InterruptedException {
+    String named = System.getenv("PADDOCK_PGBOUNCER");
+    String program = named != null ? named : find("pgbouncer", "install pgbouncer");
+    DatabaseProcess server = new DatabaseProcess();
+    Path settings =
+        Files.writeString(
+            server.folder.resolve("pgbouncer.ini"),
+            """
+            [databases]
+            postgres = host=127.0.0.1 port=%1$d user=postgres
+            single = host=127.0.0.1 port=%1$d user=postgres dbname=postgres pool_size=1
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = %2$d
+            unix_socket_dir =
+            auth_type = any
+            pool_mode = transaction
+            ignore_startup_parameters = extra_float_digits
+            """
+                .formatted(postgresPort, server.port));
+    server.serve(
+        // PgBouncer refuses to run as root.
+        USER.equals("root")
+            ? List.of(program, "-u", "nobody", settings.toString())
+            : List.of(program, settings.toString()),
+        "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres&prepareThreshold=0");
+    return server;
+  }
+
+  private static String find(String program, String advice) {
+    return Stream.concat(
+            Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator)),
+            Stream.of("/usr/sbin"))
+        .map(folder -> Path.of(folder, program))
+        .filter(Files::isExecutable)
+        .map(Path::toString)
+        .findFirst()
+        .orElseGet(() -> abort(program + " is not on the PATH: " + advice));
+  }
+
+  private List<String> innoDb(String program, String... options) {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                program, "--no-defaults", "--user=" + USER, "--datadir=" + folder.resolve("data")));
+    command.addAll(List.of(options));
+    return command;
+  }
+
+  private List<String> innoDbServer(String program, String... options) {
+    List<String> command = innoDb(program, options);
+    command.addAll(
+        List.of(
+            "--port=" + port,
+            "--bind-address=127.0.0.1",
+            "--socket=" + folder.resolve("socket"),
+            "--pid-file=" + folder.resolve("pid"),
+            "--innodb-flush-log-at-trx-commit=0",
+            "--innodb-lock-wait-timeout=60"));
+    return command;
+  }
+
+  private void launch(List<String> command) throws IOException {
+    process =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(folder.resolve("log").toFile())
+            .start();
+  }
+
+  private void run(List<String> command) throws IOException, InterruptedException {
+    launch(command);
+    if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+      throw failed(command, null);
+    }
+  }
+
+  private void serve(List<String> command, String urlFormat)
+      throws IOException, InterruptedException {
+    url = urlFormat.replace("%d", Integer.toString(port));
+    launch(command);
+    try {
+      await()
+          .atMost(Duration.ofSeconds(LIMIT_SECONDS))
+          .failFast(() -> !process.isAlive())
+          .ignoreExceptions()
+          .untilAsserted(() -> DriverManager.getConnection(url).close());
+    } catch (RuntimeException e) {
+      throw failed(command, e);
+    }
+  }
+
+  private IllegalStateException failed(List<String> command, Throwable cause)
+      throws IOException, InterruptedException {
+    String log = Files.readString(folder.resolve("log"));
+    stop();
+    return new IllegalStateException(command.get(0) + " failed: " + log, cause);
+  }
+
+  String url() {
+    return url;
+  }
+
+  /** The data is of no further use, so the server gets no time to save it. */
+  void stop() throws IOException, InterruptedException {
+    process.destroyForcibly().waitFor();
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+  }
+}

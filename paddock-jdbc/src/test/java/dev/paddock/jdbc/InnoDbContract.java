@@ -1,0 +1,157 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Fenced writes and the outbox on MySQL and MariaDB, where a statement can lock a gap. */
+abstract class InnoDbContract extends FencedWritesContract {
+  private static final String OWNER = "a".repeat(32);
+
+  abstract String url();
+
+  /** Nested to share the server. */
+  @Nested
+  final class Outboxes extends OutboxContract {
+    /** A statement that waits for a lock fails the test. */
+    @Override
+    Connection connect() throws SQLException {
+      return DriverManager.getConnection(impatient());
+    }
+
+    @Override
+    String setTimeZone() {
+      return "SET time_zone = '+09:00'";
+    }
+
+    @Test
+    void markingARowThatWasRolledBack_locksNoGap() throws Exception {
+      tx.invalidate(cache, "a");
+      connection.commit();
+      OutboxRow kept = new OutboxTable(pool.dataSource(), table, "shop").heads().get(0);
+      try (Connection patient = InnoDbContract.this.connect();
+          Statement holder = connection.createStatement()) {
+        OutboxTable store =
+            new OutboxTable(new OneConnectionPool(patient).dataSource(), table, "shop");
+        // This stops the relay in the middle of its update.
+        holder.execute(
+            "SELECT 1 FROM %s WHERE id = X'%s' FOR UPDATE"
+                .formatted(table, HexFormat.of().formatHex(kept.id())));
+        FutureTask<Void> marking =
+            new FutureTask<>(
+                () -> {
+                  store.mark(List.of(new byte[16], kept.id()), OutboxRow.FINISHED, 0);
+                  return null;
+                });
+        new Thread(marking).start();
+        try {
+          // The server refreshes this table only after 100 ms without a reader.
+          Awaitility.await()
+              .pollInterval(Duration.ofMillis(200))
+              .atMost(Duration.ofSeconds(30))
+              .until(
+                  () -> count("information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT'") > 0);
+          byte[] neighbor = new byte[16];
+          neighbor[15] = 1;
+          store.insert(pooled, List.of(new OutboxRow(neighbor, "posts", kept.payload(), 0, 0)), 0);
+        } finally {
+          connection.rollback();
+          marking.get();
+        }
+      }
+      assertThat(count(table + " WHERE state = " + OutboxRow.FINISHED)).isOne();
+    }
+  }
+
+  private String impatient() {
+    return url() + "&sessionVariables=innodb_lock_wait_timeout=1,lock_wait_timeout=1";
+  }
+
+  @Override
+  Connection connect() throws SQLException {
+    return DriverManager.getConnection(url());
+  }
+
+  @Override
+  boolean locksGaps() {
+    return true;
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      ints = {
+        Connection.TRANSACTION_READ_UNCOMMITTED,
+        Connection.TRANSACTION_READ_COMMITTED,
+        Connection.TRANSACTION_REPEATABLE_READ,
+        Connection.TRANSACTION_SERIALIZABLE
+      })
+  void newResources_inOpenTransactions_doNotBlockEachOther(int isolation) throws SQLException {
+    FencedRow board = FencedRow.in("board").key("region", "day").build();
+    try (Connection one = DriverManager.getConnection(impatient());
+        Connection two = DriverManager.getConnection(impatient())) {
+      int day = 0;
+      for (Connection each : List.of(one, two)) {
+        each.setTransactionIsolation(isolation);
+        each.setAutoCommit(false);
+        day++;
+        assertThat(FenceTable.create().pass(each, "order-" + day, 1, OWNER).accepted()).isTrue();
+        assertThat(board.write(each, 1, OWNER, List.of("eu", day), List.of()).accepted()).isTrue();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "useAffectedRows,true",
+    "useAffectedRows,false",
+    "useServerPrepStmts,true",
+    "useServerPrepStmts,false"
+  })
+  void repeatedWrite_withDriverSetting_isAccepted(String setting, boolean autoCommit)
+      throws SQLException {
+    FencedRow row = FencedRow.in("board").key("region", "day").build();
+    try (Connection connection = DriverManager.getConnection(url() + "&" + setting + "=true")) {
+      connection.setAutoCommit(autoCommit);
+      for (long token : new long[] {2, 2, 1}) {
+        assertThat(row.write(connection, token, OWNER, List.of("eu", 1), List.of()).accepted())
+            .isEqualTo(token == 2);
+      }
+    }
+  }
+
+  @Test
+  void migration_keepsTokensAndSeparatesNames() throws SQLException {
+    FenceTable table = FenceTable.create();
+    try (Connection connection = connect();
+        Statement sql = connection.createStatement()) {
+      sql.execute("DROP TABLE paddock_fence");
+      sql.execute(
+          "CREATE TABLE paddock_fence (resource VARCHAR(200) NOT NULL PRIMARY KEY, token BIGINT NOT NULL, owner CHAR(32) NOT NULL)");
+      connection.setAutoCommit(false);
+      assertThat(table.pass(connection, "café", 20, OWNER).accepted()).isTrue();
+      assertThat(table.pass(connection, "Café", 10, OWNER).accepted()).isFalse();
+      connection.commit();
+      sql.execute(table.mysqlMigration());
+      sql.execute(table.mysqlMigration());
+      assertThat(table.pass(connection, "café", 19, OWNER).accepted()).isFalse();
+      assertThat(table.pass(connection, "Café", 10, OWNER).accepted()).isTrue();
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc;
+
+import java.io.IOException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+
+/** On a real MySQL, with its own driver. */
+@Tag("ci")
+final class MySqlFencedWritesIT extends InnoDbContract {
+  private static DatabaseProcess server;
+
+  @BeforeAll
+  static void startServer() throws IOException, InterruptedException {
+    server = DatabaseProcess.mySql();
+  }
+
+  @AfterAll
+  static void stopServer() throws IOException, InterruptedException {
+    if (server != null) {
+      server.stop();
+    }
+  }
+
+  @Override
+  String url() {
+    return server.url();
+  }
+}
