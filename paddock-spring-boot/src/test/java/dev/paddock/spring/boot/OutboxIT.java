@@ -311,8 +311,7 @@ final class OutboxIT {
               // An eviction deferred by the inner transaction runs inside the outer one.
               int rows = mode.equals("aware") && id.equals("twoDatabases") ? 2 : 1;
               assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(rows);
-              beforeCommit = () -> {};
-              assertThat(ledger.find(id)).as(id).isNotEqualTo("old");
+              assertThat(value(app, id)).as(id).isNotEqualTo("old");
               assertThat(rowsOf(() -> rolledBack(() -> write.accept(id))))
                   .as(id + " rolled back")
                   .isEqualTo(id.equals("requiresNew") ? 1 : 0);
