@@ -248,7 +248,7 @@ final class Judge {
           "persistence",
           address,
           (snapshots ? "snapshots only" : save == null ? "no append-only file" : "none")
-              + ": a restart loses leases, and a second holder appears (with a greater token)",
+              + ": a restart loses leases, and a second holder appears",
           "set appendonly yes, or check fencing tokens at the resource");
     } else if (save == null) {
       warn(
