@@ -9,8 +9,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import java.util.BitSet;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -34,12 +34,15 @@ final class Clear {
 
   final KeyRange range;
   final Deleter deleter;
-  final long sequence;
   private final Predicate<KeyRange> matcher;
+  long sequence;
   State state;
 
-  /** The keys that this process has written or deleted since. */
-  final Set<KeyRange> spared = new HashSet<>();
+  /**
+   * The keys that this process has written or deleted since, and whether that has revoked their
+   * leases. A put has not.
+   */
+  final Map<KeyRange, Boolean> spared = new HashMap<>();
 
   boolean hasLaterPut;
 
@@ -67,7 +70,7 @@ final class Clear {
   }
 
   boolean covers(KeyRange key) {
-    return matches(key) && !spared.contains(key) && (only == null || only.get(hash(key)));
+    return matches(key) && !spared.containsKey(key) && (only == null || only.get(hash(key)));
   }
 
   boolean guardsReads() {
@@ -78,8 +81,9 @@ final class Clear {
     return !attempt.isDone();
   }
 
-  /** Makes a dropped clear cover a key, or all of its keys. */
-  void include(KeyRange dropped) {
+  /** Makes a dropped clear cover a key, or all of its keys, as of a place in the write order. */
+  void include(KeyRange dropped, long asOf) {
+    sequence = asOf;
     if (dropped.isPattern()) {
       only = null;
       spared.clear();

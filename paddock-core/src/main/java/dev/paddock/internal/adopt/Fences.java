@@ -15,6 +15,7 @@ import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.GrantedLoad;
 import dev.paddock.spi.StoreKey;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -95,11 +96,7 @@ final class Fences {
     byte[] value = change.value();
     GrantedLoad<?, ?> own = own(change, change.range());
     Runnable detach =
-        () -> {
-          if (own == null || !own.isCurrent()) {
-            flights.detach(ledger.shown(change.range()));
-          }
-        };
+        own == null ? () -> flights.detach(ledger.shown(change.range())) : own::detachOthers;
     detach.run();
     String owner = own == null ? null : own.owner();
     if (value != null && owner == null && change.deleter().isDirect()) {
@@ -112,17 +109,26 @@ final class Fences {
 
   CompletableFuture<?> revoke(Change change, Clear clear) {
     List<KeyRange> own = ownKeys(change, clear);
-    ledger.locked(() -> clear.spared.addAll(own));
-    CompletableFuture<?> all = revokeAll(clear);
+    List<CompletableFuture<?>> all = new ArrayList<>();
     for (KeyRange key : own) {
-      Change one = new Change(key, null, change.deleter(), change.own());
-      all = all.thenCompose(ignored -> revoke(one));
+      all.add(revoke(new Change(key, null, change.deleter(), change.own())));
     }
-    return all;
+    if (clear.state == State.FENCING) {
+      own.forEach(key -> ledger.locked(() -> clear.spared.put(key, true)));
+      all.add(revokeAll(clear));
+    } else {
+      // The caller's own command spares no later write, so its revocation must not either.
+      all.add(revokeAll(clear, own::contains));
+    }
+    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
   }
 
+  /** Fences the keys of a clear that no later write has fenced. */
   CompletableFuture<?> revokeAll(Clear clear) {
-    Predicate<KeyRange> spared = key -> ledger.locked(() -> clear.spared.contains(key));
+    return revokeAll(clear, key -> ledger.locked(() -> clear.spared.getOrDefault(key, false)));
+  }
+
+  private CompletableFuture<?> revokeAll(Clear clear, Predicate<KeyRange> spared) {
     Runnable detach =
         () -> flights.detachAll(key -> clear.matches(range(key)) && !spared.test(range(key)));
     detach.run();
@@ -132,10 +138,11 @@ final class Fences {
         .whenComplete((ignored, failure) -> detach.run());
   }
 
+  /** A load that another write has fenced stays fenced, though its revocation may have failed. */
   private Stream<GrantedLoad<?, ?>> ownLoads(Change change) {
     return change.own().stream()
         .<GrantedLoad<?, ?>>map(grant -> (GrantedLoad<?, ?>) grant)
-        .filter(load -> load.isOpenIn(cache));
+        .filter(load -> load.isOpenIn(cache) && load.isCurrent());
   }
 
   @Nullable GrantedLoad<?, ?> own(Change change, KeyRange key) {

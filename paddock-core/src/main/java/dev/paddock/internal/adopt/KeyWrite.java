@@ -11,6 +11,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The latest unconfirmed put or eviction of a key. Guarded by the lock of its {@link Ledger}. */
 final class KeyWrite {
+  /** What the write means for this process's readers, from the least to the most. */
+  enum Guard {
+    /** Its caller is still waiting for it, so readers need not. */
+    NONE,
+    /** Readers wait a short time, and then take what the store has. */
+    WAIT,
+    /** The key may hold a value that the application takes for gone. */
+    DISTRUST
+  }
+
   final KeyRange key;
   final Deleter deleter;
   final boolean isPut;
@@ -19,8 +29,7 @@ final class KeyWrite {
   /** A reader's eviction of a key that an unconfirmed clear covers. */
   boolean isRepair;
 
-  /** Whether the key may hold a value that the application takes for gone. */
-  boolean guardsReads;
+  Guard guard = Guard.NONE;
 
   /** Whether it took the place of another unconfirmed write. */
   boolean replacedAnother;
@@ -41,5 +50,9 @@ final class KeyWrite {
     this.isPut = isPut;
     this.sequence = sequence;
     this.attemptNanos = startNanos;
+  }
+
+  void guardAtLeast(Guard least) {
+    guard = least.compareTo(guard) > 0 ? least : guard;
   }
 }

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.adopt.Clear.State;
+import dev.paddock.internal.adopt.KeyWrite.Guard;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.load.CacheParts;
@@ -116,12 +117,16 @@ final class Ledger {
     return locked(
         () -> {
           KeyWrite write = supersede(key, deleter, isPut);
-          write.guardsReads |= background;
+          if (background) {
+            write.guardAtLeast(isPut ? Guard.WAIT : Guard.DISTRUST);
+          }
+          if (isCleared(key)) {
+            write.guard = Guard.DISTRUST;
+          }
           for (Clear clear : clears) {
             if (clear.state != State.FENCING && clear.matches(key)) {
-              write.guardsReads |= clear.guardsReads() && clear.covers(key);
               clear.hasLaterPut |= isPut;
-              spare(clear, key);
+              spare(clear, key, !isPut);
             }
           }
           return write;
@@ -132,13 +137,21 @@ final class Ledger {
     KeyWrite write = new KeyWrite(key, deleter, isPut, sequence++, now());
     KeyWrite before = keys.put(key, write);
     write.replacedAnother = before != null;
-    write.guardsReads = before != null && before.guardsReads;
+    write.guard = before == null ? Guard.NONE : before.guard;
     return write;
   }
 
+  /** Whether the application takes a key for cleared, although the store has not confirmed it. */
+  private boolean isCleared(KeyRange key) {
+    return clears.stream().anyMatch(clear -> clear.guardsReads() && clear.covers(key));
+  }
+
   /** A clear that can no longer tell later writes from old values gives up, as Spring's would. */
-  private void spare(Clear clear, KeyRange key) {
-    if (clear.covers(key) && clear.spared.add(key) && clear.spared.size() > MAX_SPARED) {
+  private void spare(Clear clear, KeyRange key, boolean revoked) {
+    if (clear.covers(key)) {
+      clear.spared.put(key, revoked);
+    }
+    if (clear.spared.size() > MAX_SPARED) {
       clears.remove(clear);
       if (clear.state == State.QUEUED) {
         giveUp(clear);
@@ -157,7 +170,7 @@ final class Ledger {
                 && (current == null || current.sequence < clear.sequence)) {
               KeyWrite write = supersede(key, clear.deleter, false);
               write.isRepair = true;
-              write.guardsReads = true;
+              write.guard = Guard.DISTRUST;
               return write;
             }
           }
@@ -172,7 +185,7 @@ final class Ledger {
           Deleter found = null;
           for (Clear clear : clears) {
             if (clear.state == State.FENCING && clear.covers(key)) {
-              spare(clear, key);
+              spare(clear, key, true);
               found = clear.deleter;
             }
           }
@@ -204,7 +217,7 @@ final class Ledger {
           KeyWrite latest = keys.get(write.key);
           CompletableFuture<?> busy = busy(write.key);
           if (latest == null) {
-            return new Turn.Skip(completedFuture(true));
+            return new Turn.Skip(completedFuture(!isCleared(write.key)));
           }
           if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
             return new Turn.Skip(latest.attempt);
@@ -241,7 +254,7 @@ final class Ledger {
             if (write.isRepair) {
               clears.stream()
                   .filter(clear -> clear.sequence < write.sequence)
-                  .forEach(clear -> spare(clear, write.key));
+                  .forEach(clear -> spare(clear, write.key, true));
             }
             dequeue(write.key, true);
           }
@@ -252,7 +265,11 @@ final class Ledger {
   boolean failed(KeyWrite write, @Nullable String digest, Throwable failure) {
     return locked(
         () -> {
-          if (keys.get(write.key) != write || write.failed) {
+          KeyWrite latest = keys.get(write.key);
+          if (latest != null) {
+            latest.guard = Guard.DISTRUST;
+          }
+          if (latest != write || write.failed) {
             return true;
           }
           if (write.isRepair && !write.replacedAnother) {
@@ -260,7 +277,6 @@ final class Ledger {
             return true;
           }
           write.failed = true;
-          write.guardsReads = true;
           write.digest = digest;
           return (queue.contains(write.key) || queue.size() < capacity)
               && enqueue(write.key, failure);
@@ -286,7 +302,8 @@ final class Ledger {
     return locked(
         () ->
             keys.values().stream()
-                .filter(write -> write.isPut && write.guardsReads && clear.matches(write.key))
+                .filter(
+                    write -> write.isPut && write.guard != Guard.NONE && clear.matches(write.key))
                 .map(write -> write.key)
                 .toList());
   }
@@ -321,7 +338,7 @@ final class Ledger {
         () -> {
           boolean givenUp = clear.state == State.DROPPED;
           List<KeyRange> due =
-              found.stream().filter(key -> !givenUp && !clear.spared.contains(key)).toList();
+              found.stream().filter(key -> !givenUp && !clear.spared.containsKey(key)).toList();
           clear.batch = new HashSet<>(due)::contains;
           clear.batchEnded = new CompletableFuture<>();
           return due;
@@ -402,6 +419,10 @@ final class Ledger {
             return false;
           }
           clear.state = State.QUEUED;
+          // It spares the keys of later writes, so their readers rely on those writes instead.
+          keys.values().stream()
+              .filter(write -> clear.matches(write.key))
+              .forEach(write -> write.guard = Guard.DISTRUST);
           removeCoveredBy(clear);
           return true;
         });
@@ -481,7 +502,7 @@ final class Ledger {
       dropped.attempt.complete(false);
       clears.add(dropped);
     }
-    dropped.include(range);
+    dropped.include(range, sequence++);
   }
 
   void forget(KeyWrite write) {

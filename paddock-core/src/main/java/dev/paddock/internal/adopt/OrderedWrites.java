@@ -7,6 +7,7 @@ package dev.paddock.internal.adopt;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.adopt.Clear.State;
+import dev.paddock.internal.adopt.KeyWrite.Guard;
 import dev.paddock.internal.adopt.Ledger.Turn;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
@@ -292,7 +293,7 @@ final class OrderedWrites implements Writes {
       startEviction(repair, List.of());
     }
     KeyWrite write = repair != null ? repair : ledger.latest(key);
-    if (write == null || !ledger.locked(() -> write.guardsReads)) {
+    if (write == null || ledger.locked(() -> write.guard == Guard.NONE)) {
       return fence;
     }
     Attempt attempt = retry(write);
@@ -308,7 +309,7 @@ final class OrderedWrites implements Writes {
     return ledger.locked(
         () ->
             new Attempt(
-                cache.engine(), write.attempt, write.attemptNanos, write.isPut && !write.failed));
+                cache.engine(), write.attempt, write.attemptNanos, write.guard != Guard.DISTRUST));
   }
 
   private CompletionStage<?> replay(KeyRange range) {

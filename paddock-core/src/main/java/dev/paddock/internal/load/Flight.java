@@ -296,6 +296,14 @@ public final class Flight<K, V> {
     return state == State.ABANDONED && !deferred;
   }
 
+  boolean isJoinable() {
+    return table.isJoinable(key, this);
+  }
+
+  void detachOthers() {
+    table.detach(key, this);
+  }
+
   /** The key was written or invalidated by this process: new callers can't find the flight now. */
   void detached() {
     serial.execute(
@@ -859,9 +867,18 @@ public final class Flight<K, V> {
       }
     }
     if (load.run().runsElsewhere()) {
-      // The loader's future may never complete. From then on only that future keeps this alive.
-      startTimer(2 * config.maxLoadTime().toNanos(), () -> table.forget(this));
+      forgetLater(load);
     }
+  }
+
+  /** The load may never end. From then on only its loader's future or grant keeps this alive. */
+  private void forgetLater(LoadAttempt<K, V> load) {
+    startTimer(
+        2 * config.maxLoadTime().toNanos(),
+        () -> {
+          load.forgotten = true;
+          table.forget(this);
+        });
   }
 
   private void abandon() {
@@ -893,7 +910,7 @@ public final class Flight<K, V> {
       return;
     }
     abandon();
-    table.forget(this);
+    forgetLater(load);
     FillLease held = lease;
     if (held != null && !degradedLease) {
       table.writer.releaseEarly(key, held.owner);

@@ -240,11 +240,19 @@ public final class FlightTable<K, V> {
 
   /** Discards the local copies of a key and keeps new callers from joining its current load. */
   public void detach(StoreKey key) {
+    detach(key, null);
+  }
+
+  void detach(StoreKey key, @Nullable Flight<K, V> except) {
     cache.local().changed(key);
-    Flight<K, V> flight = joinable.remove(key);
-    if (flight != null) {
+    Flight<K, V> flight = joinable.get(key);
+    if (flight != null && flight != except && joinable.remove(key, flight)) {
       flight.detached();
     }
+  }
+
+  boolean isJoinable(StoreKey key, Flight<K, V> flight) {
+    return joinable.get(key) == flight;
   }
 
   /** Detaches every key that has a flight and passes the test. */

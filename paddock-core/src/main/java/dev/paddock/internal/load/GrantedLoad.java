@@ -43,7 +43,14 @@ public final class GrantedLoad<K, V> implements Grant {
 
   /** Whether this process has left the key alone since the load began. */
   public boolean isCurrent() {
-    return attempt.isCurrent();
+    // Keys share their stamps, but only a change of this very key detaches its flight.
+    return attempt.isCurrent() || attempt.flight.isJoinable();
+  }
+
+  /** Fences the other loads of its key in this process. */
+  public void detachOthers() {
+    attempt.flight.detachOthers();
+    attempt.ignoreOneChange();
   }
 
   /** The owner of its lease, or null if it has none. */
@@ -58,7 +65,7 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean isStorable() {
-    return attempt.isCurrent() && (attempt.storable || attempt.storeFailed);
+    return isCurrent() && (attempt.storable || attempt.storeFailed);
   }
 
   @Override

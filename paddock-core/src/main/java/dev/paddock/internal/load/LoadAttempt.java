@@ -19,6 +19,7 @@ import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +47,7 @@ final class LoadAttempt<K, V> {
 
   final long startNanos;
   private final long startMillis;
-  private final long stamp;
+  private final AtomicLong stamp;
   private final CacheParts<K, V> cache;
   private final StoreKey key;
   private final @Nullable FillLease lease;
@@ -59,6 +60,9 @@ final class LoadAttempt<K, V> {
 
   /** Whether it has no lease because the store failed or is full. */
   volatile boolean storeFailed;
+
+  /** Whether its flight has left the table, so that a clear no longer finds it. */
+  volatile boolean forgotten;
 
   /** The caller in whose context the loader runs; null if it runs on the executor. */
   @Nullable Call<K, V> leader;
@@ -88,7 +92,7 @@ final class LoadAttempt<K, V> {
     this.lease = lease;
     this.storable = storable;
     this.replaced = replaced;
-    this.stamp = cache.local().stamp(key);
+    this.stamp = new AtomicLong(cache.local().stamp(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
     cache.events().loadStarted(key, lease != null);
@@ -218,7 +222,12 @@ final class LoadAttempt<K, V> {
 
   /** Whether this process knows of no invalidation since the load began. */
   boolean isCurrent() {
-    return stamp == cache.local().stamp(key);
+    return !forgotten && stamp.get() == cache.local().stamp(key);
+  }
+
+  /** Keeps the load current after a change that it has made itself. */
+  void ignoreOneChange() {
+    stamp.incrementAndGet();
   }
 
   /** Whether tag invalidations allow callers that arrived during the load to share it. */
@@ -281,7 +290,7 @@ final class LoadAttempt<K, V> {
 
   void keepForOutage() {
     if (isCacheable()) {
-      cache.local().keepForOutage(key, stamp, result(), ttl().softMillis());
+      cache.local().keepForOutage(key, stamp.get(), result(), ttl().softMillis());
     } else if (!run().isSkipped()) {
       cache.local().replaced(key);
     }
@@ -289,7 +298,7 @@ final class LoadAttempt<K, V> {
 
   void keepFailure(Throwable failure, Duration backoff) {
     if (!backoff.isZero()) {
-      cache.local().keepFailure(key, stamp, failure, backoff.toNanos());
+      cache.local().keepFailure(key, stamp.get(), failure, backoff.toNanos());
     }
   }
 }

@@ -1,0 +1,73 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheBuilder;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.redis.AdoptedForm;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** A process of a {@link Fleet} with one adopted cache. */
+final class AdoptedNode {
+  final Fleet.Node node;
+  final Cache<Object, Object> cache;
+  final Coordinator coordinator;
+  final Writes writes;
+  private final Fleet fleet;
+
+  AdoptedNode(Fleet fleet, String name, UnaryOperator<CacheBuilder<Object, Object>> settings) {
+    this.fleet = fleet;
+    fleet.storeWrapper = store -> AdoptedForm.over((env, options) -> store).open(fleet.env, null);
+    node = fleet.node(name);
+    cache =
+        RawValues.build(
+            settings.apply(
+                node.paddock.cache("adopted", RawValues.INSTANCE).coolDown(Duration.ZERO)));
+    coordinator = Coordinator.of(cache);
+    writes = coordinator.writes();
+  }
+
+  static byte[] bytes(String text) {
+    return text.getBytes(ISO_8859_1);
+  }
+
+  Claim claim(String key) {
+    Claim claim = coordinator.claim(bytes(key), true, null, null);
+    fleet.env.run();
+    return claim;
+  }
+
+  Grant grant(String key) {
+    return granted(claim(key));
+  }
+
+  Grant granted(Claim claim) {
+    Claim.Answer answer = await(claim.answer());
+    assertThat(answer).isInstanceOf(Grant.class);
+    return (Grant) answer;
+  }
+
+  String value(Claim claim) {
+    return new String(((Claim.Value) await(claim.answer())).bytes(), ISO_8859_1);
+  }
+
+  Grant.Fill fill(Grant grant, String value) {
+    return await(grant.fill(bytes(value), null));
+  }
+
+  <T> T await(CompletionStage<T> stage) {
+    return fleet.env.await(stage, Duration.ofSeconds(5));
+  }
+}

@@ -1,0 +1,400 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static dev.paddock.engine.AdoptedNode.bytes;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.redis.RedisReplyException;
+import dev.paddock.redis.internal.RedisDeleter;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The order, replay and fences of an adopted cache's writes, one interleaving at a time. */
+@SuppressWarnings("FutureReturnValueIgnored") // What the writes leave in Redis is checked.
+final class AdoptedWritesTest {
+  private static final String K = "c::k";
+  private static final String ALL = "c::*";
+  private static final Duration RECOVERY = Duration.ofSeconds(2);
+
+  private final Fleet fleet = new Fleet();
+  private final AdoptedNode a =
+      new AdoptedNode(fleet, "a", builder -> builder.maxQueuedInvalidations(2));
+  private final Connection redis = new Connection();
+
+  /** Runs commands immediately, unless it is down or holds them back. */
+  private final class Connection extends RedisDeleter {
+    final Queue<Runnable> held = new ArrayDeque<>();
+    boolean down;
+    boolean holding;
+    boolean direct = true;
+    boolean exclusive = true;
+
+    private CompletionStage<?> run(Runnable command) {
+      if (down) {
+        return CompletableFuture.failedFuture(new TimeoutException());
+      }
+      return CompletableFuture.runAsync(command, holding ? held::add : Runnable::run);
+    }
+
+    void release() {
+      holding = false;
+      while (!held.isEmpty()) {
+        held.remove().run();
+      }
+      fleet.env.run();
+    }
+
+    @Override
+    protected CompletionStage<?> del(byte[] key) {
+      return run(() -> fleet.redis.command("DEL", key));
+    }
+
+    @Override
+    protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
+      List<Object> words = new ArrayList<>(List.of("EVAL", script, 1, key));
+      words.addAll(List.of(args));
+      return run(() -> fleet.redis.command(words.toArray()));
+    }
+
+    @Override
+    protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+      return run(
+          () -> {
+            List<?> found = (List<?>) fleet.redis.command("KEYS", pattern);
+            sweep
+                .beginBatch(found.stream().map(byte[].class::cast).toList())
+                .forEach(key -> fleet.redis.command("DEL", key));
+            sweep.endBatch();
+          });
+    }
+
+    @Override
+    protected boolean isOutage(Throwable failure) {
+      return !(failure.getCause() instanceof RedisReplyException);
+    }
+
+    @Override
+    public boolean isDirect() {
+      return direct;
+    }
+
+    @Override
+    public Scope scopeOf(KeyRange range) {
+      return new Scope(range(ALL), exclusive);
+    }
+  }
+
+  private static KeyRange range(String text) {
+    return new KeyRange(text, text.contains("*"));
+  }
+
+  private Writes.Change eviction(String range, Grant... own) {
+    return new Writes.Change(range(range), null, redis, List.of(own));
+  }
+
+  private Writes.Change put(String key, String value, Grant... own) {
+    return new Writes.Change(range(key), bytes(value), redis, List.of(own));
+  }
+
+  private void set(String key, String value) {
+    fleet.redis.command("SET", key, value);
+  }
+
+  private void putNow(String key, String value) {
+    a.writes.put(put(key, value), () -> completedFuture(fleet.redis.command("SET", key, value)));
+  }
+
+  private void evictDuringAnOutage(String... ranges) {
+    redis.down = true;
+    for (String range : ranges) {
+      a.writes.evict(eviction(range));
+    }
+    redis.down = false;
+  }
+
+  private String stored(String key) {
+    return fleet.redis.text("GET", key);
+  }
+
+  /** What the application's next read takes from the cache. */
+  private String read(String key) {
+    Writes.Pending pending = a.writes.pending(bytes(key));
+    return pending == null || a.await(pending.settled()) ? stored(key) : "nil";
+  }
+
+  // Order and replay
+
+  @ParameterizedTest
+  @ValueSource(strings = {K, ALL})
+  void failedEviction_isReplayedAndSparesALaterPut(String range) {
+    set("c::other", "old");
+    evictDuringAnOutage(range, "c::other");
+    putNow(K, "new");
+
+    fleet.advance(RECOVERY);
+
+    assertThat(stored(K)).isEqualTo("new");
+    assertThat(stored("c::other")).isEqualTo("nil");
+    assertThat(a.writes.isIdle()).isTrue();
+    fleet.assertAtRest();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {K, ALL})
+  void readerThatOutwaitsAPut_distrustsWhatWasEvictedBefore(String range) {
+    set(K, "old");
+    evictDuringAnOutage(range);
+    a.writes.put(put(K, "new"), CompletableFuture::new);
+    redis.down = true;
+
+    assertThat(read(K)).isEqualTo("nil");
+  }
+
+  @Test
+  void readerThatOutwaitsAPut_otherwiseTakesWhatIsStored() {
+    set(K, "old");
+    a.writes.put(put(K, "new"), CompletableFuture::new);
+
+    assertThat(read(K)).isEqualTo("old");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {K, ALL})
+  void evictionThatFailsWhileALaterPutRuns_stillGuardsReads(String range) {
+    set(K, "old");
+    Writes.Write eviction = a.writes.begin(eviction(range));
+    a.writes.begin(put(K, "new"));
+
+    eviction.failed(new TimeoutException());
+
+    assertThat(read(K)).isEqualTo("nil");
+  }
+
+  @Test
+  void failedClearOfALoad_stillRemovesThatLoadsKey() {
+    Grant load = a.grant(K);
+    set(K, "old");
+    Writes.Write clear = a.writes.begin(eviction(ALL, load));
+    a.await(clear.revoke());
+
+    clear.failed(new TimeoutException());
+
+    assertThat(read(K)).isEqualTo("nil");
+  }
+
+  @Test
+  void failedClear_ofAWriterThatCannotSpareKeys_givesWayToALaterPut() {
+    redis.direct = false;
+    set("c::other", "old");
+    evictDuringAnOutage(ALL);
+    putNow(K, "new");
+
+    fleet.advance(RECOVERY);
+
+    assertThat(a.cache.queuedInvalidations()).isZero();
+    assertThat(read(K)).isEqualTo("new");
+    assertThat(stored("c::other")).isEqualTo("old");
+    assertThat(read("c::other")).isEqualTo("nil");
+  }
+
+  @Test
+  void close_replaysWhatIsQueued() {
+    set(K, "old");
+    evictDuringAnOutage(K);
+
+    a.node.close();
+
+    assertThat(stored(K)).isEqualTo("nil");
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void close_duringAnOutage_endsAndQueuesNothingMore() {
+    evictDuringAnOutage(K);
+    redis.down = true;
+
+    a.node.close();
+
+    assertThat(a.writes.begin(eviction("c::other")).failed(new TimeoutException())).isFalse();
+    fleet.assertAtRest();
+  }
+
+  // Fences
+
+  @ParameterizedTest
+  @ValueSource(strings = {K, ALL})
+  void evictionByTheLoadItself_doesNotFenceIt(String range) {
+    Grant load = a.grant(K);
+    // Enough other keys to share the load's stamp.
+    for (int i = 0; i < 5_000; i++) {
+      a.writes.evict(eviction("other" + i));
+    }
+
+    a.writes.evict(eviction(range, load));
+    a.await(a.writes.begin(eviction(range, load)).revoke());
+    a.await(a.writes.fence(eviction(range, load)).settled());
+
+    assertThat(load.isStorable()).isTrue();
+    assertThat(a.fill(load, "v")).isEqualTo(Fill.STORED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void putByTheLoadItself_isReplacedByItsResultOrStaysOnAFullRedis(boolean full) {
+    Grant load = a.grant(K);
+    fleet.redis.setOutOfMemory(full);
+    a.await(a.writes.begin(put(K, "put", load)).revoke());
+    fleet.redis.setOutOfMemory(false);
+    set(K, "put");
+
+    assertThat(a.fill(load, "result")).isEqualTo(full ? Fill.REFUSED : Fill.STORED);
+    assertThat(stored(K)).isEqualTo(full ? "put" : "result");
+  }
+
+  @Test
+  void evictionByTheLoadItself_doesNotUndoAnEarlierOneThatFailed() {
+    Grant load = a.grant(K);
+    evictDuringAnOutage(K);
+
+    a.writes.evict(eviction(K, load));
+
+    assertThat(a.fill(load, "old")).isEqualTo(Fill.REFUSED);
+  }
+
+  @Test
+  void evictionByALoadWithoutALease_fencesTheOtherLoadsOfItsProcess() {
+    fleet.redis.setOutOfMemory(true);
+    Grant first = a.grant(K);
+    first.defer(Duration.ofMillis(1));
+    Grant second = a.grant(K);
+
+    a.writes.evict(eviction(K, second));
+
+    assertThat(a.fill(first, "old")).isEqualTo(Fill.REFUSED);
+    assertThat(a.fill(second, "new")).isEqualTo(Fill.UNPROTECTED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3_600})
+  void clear_fencesADeferredLoadWithoutALease(int secondsLater) {
+    fleet.redis.setOutOfMemory(true);
+    Grant load = a.grant(K);
+    load.defer(Duration.ofMillis(1));
+    fleet.advance(Duration.ofSeconds(secondsLater));
+
+    a.writes.evict(eviction(ALL));
+
+    assertThat(a.fill(load, "old")).isEqualTo(Fill.REFUSED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clear_revokesTheLeaseOfAKeyThatIsPutMeanwhile(boolean background) {
+    AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
+    Grant load = b.grant(K);
+    redis.holding = true;
+    if (background) {
+      a.writes.evict(eviction(ALL));
+    } else {
+      a.writes.begin(eviction(ALL)).revoke();
+    }
+    putNow(K, "new");
+    redis.release();
+    // It expires, or the caller's clear deletes it.
+    fleet.redis.command("DEL", K);
+
+    assertThat(b.fill(load, "old")).isEqualTo(Fill.REFUSED);
+  }
+
+  // Bounds
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void overflow_clearsOnlyAnExclusivePrefix(boolean exclusive) {
+    redis.exclusive = exclusive;
+    set(K, "old");
+    set("c::untouched", "v");
+    evictDuringAnOutage("c::1", "c::2", K);
+
+    fleet.advance(RECOVERY);
+
+    assertThat(stored(K)).isEqualTo(exclusive ? "nil" : "old");
+    assertThat(read(K)).isEqualTo("nil");
+    assertThat(read("c::untouched")).isEqualTo(exclusive ? "nil" : "v");
+  }
+
+  @Test
+  void overflow_isNotForgottenWhenAnEarlierClearSucceeds() {
+    redis.exclusive = false;
+    set(K, "old");
+    evictDuringAnOutage("c::1", "c::2", "c::3");
+    redis.holding = true;
+    a.writes.evict(eviction(ALL));
+    evictDuringAnOutage(K);
+
+    redis.release();
+
+    assertThat(read(K)).isEqualTo("nil");
+  }
+
+  @Test
+  void overflow_ofALaterEviction_isNoSuccessForAnEarlierOne() {
+    set(K, "old");
+    evictDuringAnOutage("c::1", "c::2");
+    redis.holding = true;
+    a.writes.evict(eviction(K));
+    CompletableFuture<Boolean> trusted = a.writes.pending(bytes(K)).settled();
+    evictDuringAnOutage(K);
+
+    redis.release();
+
+    assertThat(stored(K)).isEqualTo("old");
+    assertThat(trusted).isCompletedWithValue(false);
+  }
+
+  @Test
+  void clears_beyondTheBound_areDistrustedInsteadOfQueued() {
+    redis.exclusive = false;
+    set("c::1100:k", "old");
+    for (int i = 1; i <= 1_100; i++) {
+      evictDuringAnOutage("c::" + i + ":*");
+    }
+
+    assertThat(a.cache.queuedInvalidations()).isEqualTo(1_000);
+    assertThat(read("c::1100:k")).isEqualTo("nil");
+  }
+
+  @Test
+  void queuedClear_withTooManyLaterPuts_givesUpInsteadOfRemovingThem() {
+    evictDuringAnOutage(ALL);
+    for (int i = 0; i <= 100_000; i++) {
+      a.writes.begin(put("c::" + i, "v")).succeeded();
+    }
+    putNow(K, "new");
+
+    fleet.advance(RECOVERY);
+
+    assertThat(stored(K)).isEqualTo("new");
+    assertThat(a.writes.isIdle()).isTrue();
+    assertThat(a.node.events(CacheEvent.InvalidationOverflow.class)).hasSize(1);
+    fleet.assertAtRest();
+  }
+}

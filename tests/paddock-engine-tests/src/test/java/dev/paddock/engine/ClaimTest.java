@@ -1,0 +1,246 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static dev.paddock.engine.AdoptedNode.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.PaddockClosedException;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.Grant.Fill;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Claims, grants and permits of an adopted cache. */
+final class ClaimTest {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final Fleet fleet = new Fleet();
+
+  private AdoptedNode node(String name) {
+    return new AdoptedNode(fleet, name, builder -> builder);
+  }
+
+  private AdoptedNode limitedToOneLoad() {
+    return new AdoptedNode(
+        fleet,
+        "a",
+        builder -> builder.loadLimit("db", 1).maxLoadTime(SECOND).maxWait(Duration.ofHours(1)));
+  }
+
+  @Test
+  void fill_answersWaitersInEveryProcess() {
+    AdoptedNode a = node("a");
+    AdoptedNode b = node("b");
+    Grant grant = a.grant("k");
+    Claim here = a.claim("k");
+    Claim there = b.claim("k");
+    assertThat(here.waiting()).isDone();
+    assertThat(there.waiting()).isDone();
+
+    assertThat(a.fill(grant, "v")).isEqualTo(Fill.STORED);
+
+    assertThat(a.value(here)).isEqualTo("v");
+    assertThat(b.value(there)).isEqualTo("v");
+    assertThat(a.fill(grant, "again")).isEqualTo(Fill.SKIPPED);
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void skip_leavesNoKey() {
+    AdoptedNode a = node("a");
+
+    a.await(a.grant("k").skip(null));
+    fleet.env.run();
+
+    assertThat(fleet.redis.snapshot()).isEmpty();
+  }
+
+  @Test
+  void claim_withUnreadableBytes_replacesThemOnce() {
+    AdoptedNode a = node("a");
+    AdoptedNode b = node("b");
+    fleet.redis.command("SET", "k", "broken");
+    Grant grant = a.granted(a.coordinator.claim(bytes("k"), true, bytes("broken"), null));
+    Claim other = b.coordinator.claim(bytes("k"), true, bytes("broken"), null);
+
+    assertThat(a.fill(grant, "good")).isEqualTo(Fill.STORED);
+    assertThat(b.value(other)).isEqualTo("good");
+  }
+
+  @Test
+  void claim_withItsOwnMaxWait_failsThen() {
+    AdoptedNode a = node("a");
+    a.grant("k");
+    Claim impatient = a.coordinator.claim(bytes("k"), true, null, Duration.ofMillis(50));
+
+    fleet.advance(Duration.ofMillis(51));
+
+    assertThatThrownBy(() -> impatient.answer().getNow(null))
+        .hasCauseInstanceOf(FillTimeoutException.class);
+  }
+
+  @Test
+  void claim_withdrawnAtTheMomentOfItsGrant_passesTheLoadOn() {
+    Claim[] first = new Claim[1];
+    fleet.paddockSettings =
+        builder ->
+            builder.listener(
+                event -> {
+                  if (event instanceof CacheEvent.LoadStarted) {
+                    first[0].answer().cancel(false);
+                  }
+                });
+    AdoptedNode a = limitedToOneLoad();
+    first[0] = a.coordinator.claim(bytes("k"), true, null, null);
+    Claim second = a.coordinator.claim(bytes("k"), true, null, null);
+
+    assertThat(a.fill(a.granted(second), "v")).isEqualTo(Fill.STORED);
+    assertThat(first[0].answer()).isCancelled();
+    assertThat(a.fill(a.grant("other"), "v")).as("the permit is back").isEqualTo(Fill.STORED);
+  }
+
+  @Test
+  void claim_withdrawnBeforeItsGrant_leavesNoLease() {
+    AdoptedNode a = node("a");
+
+    a.coordinator.claim(bytes("k"), false, null, null).answer().cancel(false);
+    fleet.env.run();
+
+    assertThat(fleet.redis.snapshot()).isEmpty();
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void acquirePermit_queuesBehindALoadAndStoresNothing() {
+    AdoptedNode a = limitedToOneLoad();
+    Grant load = a.grant("k");
+    Claim queued = a.coordinator.acquirePermit(true);
+    fleet.advance(Duration.ofMillis(500));
+    assertThat(queued.waiting()).isDone();
+    assertThat(queued.answer()).isNotDone();
+
+    a.await(load.skip(null));
+    Grant permit = a.granted(queued);
+    Claim next = a.coordinator.acquirePermit(true);
+    fleet.advance(Duration.ofMillis(500));
+    assertThat(next.answer()).isNotDone();
+    assertThat(permit.isStorable()).isFalse();
+    assertThat(a.fill(permit, "v")).isEqualTo(Fill.SKIPPED);
+
+    a.granted(next);
+    assertThat(fleet.redis.snapshot().keySet()).allMatch(key -> key.toString().contains("limit"));
+  }
+
+  @Test
+  void acquirePermit_ofADisabledCache_doesNotWait() {
+    AdoptedNode a = limitedToOneLoad();
+    a.grant("k");
+    a.cache.setEnabled(false);
+
+    assertThat(a.coordinator.acquirePermit(true).answer())
+        .isCompletedWithValue(new Claim.Unstored(null));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void grantThatNeverEnds_keepsItsPermitOnlyIfAThreadIsRunningIt(boolean blocking) {
+    AdoptedNode a = limitedToOneLoad();
+    a.granted(a.coordinator.claim(bytes("k"), blocking, null, null));
+    Claim next = a.coordinator.acquirePermit(true);
+
+    fleet.advance(Duration.ofMinutes(30));
+
+    assertThat(next.answer().isDone()).isEqualTo(!blocking);
+    assertThat(next.answer()).isNotCompletedExceptionally();
+  }
+
+  @Test
+  void defer_returnsThePermitAndKeepsWaitersUntilTheFill() {
+    AdoptedNode a = limitedToOneLoad();
+    Grant grant = a.grant("k");
+    Claim waiter = a.claim("k");
+
+    grant.defer(Duration.ofSeconds(20));
+
+    a.grant("other");
+    fleet.advance(Duration.ofSeconds(10));
+    assertThat(a.fill(grant, "v")).isEqualTo(Fill.STORED);
+    assertThat(a.value(waiter)).isEqualTo("v");
+  }
+
+  @Test
+  void defer_pastItsDelay_letsOthersLoadAndStillFills() {
+    AdoptedNode a = node("a");
+    Grant first = a.grant("k");
+    Claim waiter = a.claim("k");
+    first.defer(SECOND);
+
+    Grant second = a.granted(waiter);
+
+    assertThat(a.fill(first, "first")).isEqualTo(Fill.STORED);
+    assertThat(fleet.redis.text("GET", "k")).isEqualTo("first");
+    assertThat(a.fill(second, "second")).isEqualTo(Fill.STORED);
+    assertThat(fleet.redis.text("GET", "k")).isEqualTo("second");
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void defer_withoutAWaiter_keepsTheRecordForTheLateFill() {
+    AdoptedNode a = node("a");
+    Grant grant = a.grant("k");
+    grant.defer(SECOND);
+    fleet.advance(Duration.ofSeconds(5));
+
+    assertThat(a.fill(grant, "late")).isEqualTo(Fill.STORED);
+    assertThat(fleet.redis.text("GET", "k")).isEqualTo("late");
+  }
+
+  @Test
+  void defer_afterAnotherLoadHasStored_isRefused() {
+    AdoptedNode a = node("a");
+    AdoptedNode b = node("b");
+    Grant first = a.grant("k");
+    first.defer(SECOND);
+    b.fill(b.grant("k"), "second");
+
+    assertThat(a.fill(first, "first")).isEqualTo(Fill.REFUSED);
+    assertThat(fleet.redis.text("GET", "k")).isEqualTo("second");
+  }
+
+  @Test
+  void fill_onAFullRedis_saysWhetherTheLoadHadALease() {
+    AdoptedNode a = node("a");
+    Grant leased = a.grant("k");
+    fleet.redis.setOutOfMemory(true);
+
+    assertThat(a.fill(leased, "v")).isEqualTo(Fill.FAILED);
+    assertThat(a.fill(a.grant("other"), "v")).isEqualTo(Fill.UNPROTECTED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void close_failsWaitersAndLetsTheLoadEnd(boolean blocking) {
+    AdoptedNode a = node("a");
+    Grant grant = a.granted(a.coordinator.claim(bytes("k"), blocking, null, null));
+    Claim waiter = a.claim("k");
+
+    a.node.close();
+
+    assertThatThrownBy(() -> waiter.answer().getNow(null))
+        .hasCauseInstanceOf(PaddockClosedException.class);
+    assertThatThrownBy(() -> a.claim("k").answer().getNow(null))
+        .hasCauseInstanceOf(PaddockClosedException.class);
+    assertThat(a.fill(grant, "v")).isEqualTo(Fill.FAILED);
+    assertThat(fleet.redis.snapshot()).isEmpty();
+    fleet.assertAtRest();
+  }
+}
