@@ -31,6 +31,19 @@ final class FleetPlans {
       Stream.of(READS_AND_WRITES)
           .map(kind -> kind == Kind.PUT || kind == Kind.EXPIRE ? Kind.GET_MANY : kind)
           .toArray(Kind[]::new);
+  private static final Kind[] CLAIMS = {
+    Kind.GET,
+    Kind.GET,
+    Kind.GET,
+    Kind.GET_MANY,
+    Kind.GET_MANY,
+    Kind.PUT,
+    Kind.PUT,
+    Kind.INVALIDATE,
+    Kind.INVALIDATE,
+    Kind.CHANGE,
+    Kind.CLEAR
+  };
   private static final Kind[] OUTAGES = {
     Kind.SERVER_DOWN, Kind.PARTITION, Kind.ONE_WAY, Kind.READONLY, Kind.OOM
   };
@@ -39,6 +52,9 @@ final class FleetPlans {
 
   /** Half of the plans have only the faults that their world is about. */
   static Plan draw(Worlds kind, SplittableRandom random) {
+    if (kind == Worlds.CLAIMS) {
+      return drawClaims(random);
+    }
     Kind[] faults = random.nextBoolean() ? CachePlans.TAG_FAULTS : new Kind[0];
     Plan plan =
         Plan.draw(
@@ -66,6 +82,23 @@ final class FleetPlans {
           default -> add(plan, random, random.nextInt(1, 5), OUTAGES);
         };
     return random.nextBoolean() ? inBursts(plan, random.nextInt(5, 200)) : plan;
+  }
+
+  /** A third of the plans have a healthy store. A connection always keeps its order. */
+  private static Plan drawClaims(SplittableRandom random) {
+    int severity = random.nextInt(3);
+    Kind[] faults =
+        severity < 2
+            ? new Kind[] {Kind.FAILING_LOAD, Kind.LONG_LOAD}
+            : Stream.of(CachePlans.TAG_FAULTS)
+                .filter(fault -> fault != Kind.REORDER)
+                .toArray(Kind[]::new);
+    Plan plan = Plan.draw(random, CLAIMS, faults, FleetWorld.PROCESSES, 1);
+    if (severity > 0) {
+      plan = add(plan, random, random.nextInt(1, 5), OUTAGES);
+      plan = add(plan, random, random.nextInt(2), Kind.CLOSE);
+    }
+    return random.nextInt(4) > 0 ? inBursts(plan, random.nextInt(5, 200)) : plan;
   }
 
   /** Follows tag invalidations with an eviction, soon enough to happen within the same load. */

@@ -39,7 +39,8 @@ abstract class FleetWorld extends World {
       SplittableRandom random = new SplittableRandom(seed);
       Draws draws = new Draws(kind, random.split());
       CacheSettings settings =
-          new CacheSettings(draws, kind != Worlds.EVICTION && random.nextInt(6) == 0);
+          new CacheSettings(
+              draws, kind == Worlds.CLAIMS || (kind != Worlds.EVICTION && random.nextInt(6) == 0));
       return new Setup(
           seed, cut.apply(FleetPlans.draw(kind, random.split())), random, draws, settings);
     }

@@ -26,7 +26,8 @@ enum Invariant {
   I18("no key is stale 5 seconds after recovery if its invalidation was committed to the outbox"),
   I19("the source never runs more loads than the fleet-wide limit while no permit is lost"),
   I20("a load limit wastes no permits, starves nobody and does not deadlock"),
-  I21("a minimum hold ends on time, and wakes its waiters");
+  I21("a minimum hold ends on time, and wakes its waiters"),
+  I22("a put is sent, and no earlier write, replay or fill removes it");
 
   private final String text;
 

@@ -70,7 +70,9 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
 
   /** All of them. */
   static List<Mutation> all() {
-    return Stream.concat(protocol().stream(), FleetMutations.all().stream()).toList();
+    return Stream.of(protocol(), FleetMutations.all(), ClaimMutations.all())
+        .flatMap(List::stream)
+        .toList();
   }
 
   private static List<Mutation> protocol() {

@@ -42,6 +42,9 @@ final class Pod {
   /** Whether it has reported an invalidation that it will not replay. */
   boolean dropped;
 
+  /** Whether its replay queue has been full. */
+  boolean overflowed;
+
   /** The name of its connection. */
   String client = "";
 
@@ -66,8 +69,12 @@ final class Pod {
     return requireNonNull(paddock);
   }
 
+  RedisTransport connection() {
+    return requireNonNull(connection);
+  }
+
   boolean isOpen() {
-    return !caches.isEmpty();
+    return paddock != null;
   }
 
   void open() {
@@ -113,6 +120,7 @@ final class Pod {
       queued++;
     } else if (event instanceof CacheEvent.InvalidationOverflow overflow) {
       queued++;
+      overflowed = true;
       dropped |= !overflow.cleared();
     }
   }

@@ -27,6 +27,8 @@ enum Worlds {
   MIXED,
   /** Like {@link #MIXED}, in the adopted stored form and beside an instance without Paddock. */
   ADOPTED,
+  /** Applications that read and write an adopted cache themselves, and claim its keys. */
+  CLAIMS,
   /** Several keys and tags on a Redis that often evicts. */
   EVICTION,
   /** Several keys and tags, invalidated during outages. */
@@ -49,6 +51,7 @@ enum Worlds {
   World make(long seed, UnaryOperator<Plan> cut, boolean traced) {
     return switch (this) {
       case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED -> CacheWorld.of(this, seed, cut, traced);
+      case CLAIMS -> new ClaimWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
       case EVICTION ->
           new InvalidationWorld(FleetWorld.Setup.draw(this, seed, cut), traced, Invariant.I16);
       case REPLAY ->

@@ -1,0 +1,337 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.AppConnection.BACKGROUND;
+import static dev.paddock.simulation.AppConnection.CALLER;
+import static dev.paddock.simulation.AppConnection.bytes;
+import static dev.paddock.simulation.Texts.text;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.Cache;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadFailedException;
+import dev.paddock.PaddockClosedException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.simulation.ClaimHistory.Type;
+import dev.paddock.simulation.ClaimHistory.Value;
+import dev.paddock.simulation.ClaimHistory.Write;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One application with an adopted cache. It uses the engine as the Spring module does. */
+@SuppressWarnings("FutureReturnValueIgnored") // The process counts its unanswered calls.
+final class ClaimApp {
+  private static final CompletableFuture<Boolean> DONE = completedFuture(true);
+  private static final Duration COMMIT_WAIT = Duration.ofMillis(100);
+
+  /** A granted load and what it has read. */
+  private record Load(Grant grant, Value value) {}
+
+  final Pod pod;
+  final Cache<?, ?> cache;
+  final Writes writes;
+  private final ClaimWorld world;
+  private final ClaimHistory history;
+  private final SplittableRandom random;
+  private final Coordinator coordinator;
+  private final AppConnection redis;
+
+  ClaimApp(ClaimWorld world, Pod pod, Cache<?, ?> cache) {
+    this.world = world;
+    this.history = world.history;
+    this.random = world.random;
+    this.pod = pod;
+    this.cache = cache;
+    this.coordinator = Coordinator.of(cache);
+    this.writes = coordinator.writes();
+    this.redis = new AppConnection(world, pod);
+  }
+
+  // ---------------------------------------------------------------- reads
+
+  void read(String key) {
+    long start = history.tick();
+    Writes.Pending pending = writes.pending(bytes(key));
+    CompletableFuture<Boolean> trusted =
+        pending == null ? completedFuture(true) : pending.settled();
+    pod.call("read " + key, trusted.thenCompose(yes -> yes ? get(key, start) : uncached()));
+  }
+
+  private CompletableFuture<Boolean> get(String key, long start) {
+    return redis
+        .get(key)
+        .handle(
+            (found, failure) -> {
+              if (failure != null) {
+                return DONE;
+              }
+              coordinator.onRead(bytes(key), found != null);
+              return found == null ? claim(key, start) : check(key, start, found);
+            })
+        .thenCompose(next -> next);
+  }
+
+  private CompletableFuture<Boolean> check(String key, long start, byte[] found) {
+    pod.trace(() -> "finds " + text(found) + " in " + key);
+    history.checkRead(pod, key, start, text(found));
+    return DONE;
+  }
+
+  private CompletableFuture<Boolean> uncached() {
+    return answer(coordinator.acquirePermit(true))
+        .thenCompose(
+            answer ->
+                answer instanceof Grant permit
+                    ? pause(20).thenCompose(loaded -> done(permit.skip(null)))
+                    : DONE);
+  }
+
+  private CompletableFuture<Boolean> claim(String key, long start) {
+    Duration maxWait = random.nextInt(8) == 0 ? world.draws.zeroOrMillis(1, 300) : null;
+    Claim claim = coordinator.claim(bytes(key), random.nextBoolean(), null, maxWait);
+    if (random.nextInt(12) == 0) {
+      pause(3).thenRun(() -> claim.answer().cancel(false));
+    }
+    return answer(claim)
+        .thenCompose(
+            answer -> {
+              if (answer instanceof Grant grant) {
+                return load(new Load(grant, history.value(pod, key, null)));
+              }
+              return answer instanceof Claim.Value value ? check(key, start, value.bytes()) : DONE;
+            });
+  }
+
+  /** Completes on the caller's thread, with null if the claim has failed. */
+  private CompletableFuture<Claim.@Nullable Answer> answer(Claim claim) {
+    return claim
+        .answer()
+        .handleAsync(
+            (answer, failure) -> {
+              if (failure != null && !isExpected(failure)) {
+                world.violate(Invariant.I13, "a claim failed with " + failure);
+              }
+              return answer;
+            },
+            pod.machine.executor());
+  }
+
+  private static boolean isExpected(Throwable failure) {
+    return failure instanceof CancellationException
+        || failure instanceof FillTimeoutException
+        || failure instanceof TooManyLoadsException
+        || failure instanceof PaddockClosedException
+        || (failure instanceof LoadFailedException
+            && !String.valueOf(failure.getMessage()).contains("inside Paddock"));
+  }
+
+  // ---------------------------------------------------------------- loads
+
+  private CompletableFuture<Boolean> load(Load load) {
+    pod.trace(() -> "loads " + load.value.text + " for " + load.value.key);
+    int millis = world.strikes(Kind.LONG_LOAD) ? 4_000 : world.loadMillis;
+    return pause(millis)
+        .thenCompose(loaded -> world.loadChangesItsKey() ? changeItself(load) : DONE)
+        .thenCompose(changed -> random.nextBoolean() ? pause(world.loadMillis) : DONE)
+        .thenCompose(ended -> end(load));
+  }
+
+  private CompletableFuture<Boolean> changeItself(Load load) {
+    KeyRange key = new KeyRange(load.value.key, false);
+    return switch (random.nextInt(5)) {
+      case 0 -> put(key.text(), load);
+      case 1 -> evict(ClaimWorld.ALL, load);
+      case 2 -> transaction(key, load);
+      default -> evict(key, load);
+    };
+  }
+
+  private CompletableFuture<Boolean> end(Load load) {
+    if (world.strikes(Kind.FAILING_LOAD)) {
+      return done(load.grant.fail(new IllegalStateException("the source failed")));
+    }
+    return switch (random.nextInt(10)) {
+      case 0 -> done(load.grant.skip("vetoed"));
+      case 1, 2 -> {
+        load.grant.defer(COMMIT_WAIT);
+        yield pause(400)
+            .thenCompose(
+                ended -> random.nextInt(4) == 0 ? done(load.grant.skip(null)) : fill(load));
+      }
+      default -> fill(load);
+    };
+  }
+
+  private CompletableFuture<Boolean> fill(Load load) {
+    Value value = load.value;
+    return load.grant
+        .fill(bytes(value.text), world.ttl)
+        .thenCompose(
+            fill -> {
+              pod.trace(() -> "the fill of " + value.text + " is " + fill);
+              if (fill != Grant.Fill.UNPROTECTED && fill != Grant.Fill.FAILED) {
+                return DONE;
+              }
+              if (world.healthy) {
+                world.violate(Invariant.I10, "a fill on a healthy store is " + fill);
+              }
+              value.unprotected = true;
+              return redis.set(CALLER, value.key, value.text).handle((ignored, failure) -> true);
+            });
+  }
+
+  // ---------------------------------------------------------------- writes
+
+  void put(String key) {
+    put(key, null);
+  }
+
+  void evict(KeyRange range) {
+    evict(range, null);
+  }
+
+  void transaction(KeyRange range) {
+    transaction(range, null);
+  }
+
+  private CompletableFuture<Boolean> put(String key, @Nullable Load own) {
+    KeyRange range = new KeyRange(key, false);
+    history.change(range);
+    Write put = history.begin(pod, Type.PUT, range, own == null ? null : own.value).get(0);
+    String value = history.value(pod, key, put).text;
+    Writes.Change change = change(range, bytes(value), own);
+    if (!world.writesInBackground()) {
+      put.sent = true;
+      return pod.call(
+          "put " + value + " in " + key,
+          inOrder(change, List.of(put), () -> redis.set(CALLER, key, value)));
+    }
+    pod.trace(() -> "puts " + value + " in " + key + " in the background");
+    writes.put(
+        change,
+        () -> {
+          put.sent = true;
+          return redis
+              .inBackground(() -> redis.set(BACKGROUND, key, value))
+              .whenComplete((ignored, failure) -> ended(List.of(put), failure));
+        });
+    return returned(List.of(put));
+  }
+
+  private CompletableFuture<Boolean> evict(KeyRange range, @Nullable Load own) {
+    history.change(range);
+    return remove(range, own);
+  }
+
+  private CompletableFuture<Boolean> remove(KeyRange range, @Nullable Load own) {
+    List<Write> begun = history.begin(pod, Type.EVICTION, range, own == null ? null : own.value);
+    Writes.Change change = change(range, null, own);
+    String what = "evict " + range.text() + (own == null ? "" : " in " + own.value.text);
+    if (!world.writesInBackground()) {
+      return pod.call(what, inOrder(change, begun, () -> redis.remove(range)));
+    }
+    pod.trace(() -> what + " in the background");
+    writes.evict(change);
+    return returned(begun);
+  }
+
+  /** Evicts, commits the change a little later, and fences. */
+  private CompletableFuture<Boolean> transaction(KeyRange range, @Nullable Load own) {
+    return pod.call(
+        "transaction on " + range.text(),
+        remove(range, own)
+            .thenCompose(evicted -> pause(30))
+            .thenCompose(
+                committing -> {
+                  pod.trace(() -> "commits " + range.text());
+                  history.change(range);
+                  List<Write> begun =
+                      history.begin(pod, Type.FENCE, range, own == null ? null : own.value);
+                  Writes.Pending fence = writes.fence(change(range, null, own));
+                  return world.writesInBackground()
+                      ? returned(begun)
+                      : fence.settled().thenCompose(fenced -> returned(begun));
+                }));
+  }
+
+  private Writes.Change change(KeyRange range, byte @Nullable [] value, @Nullable Load own) {
+    return new Writes.Change(range, value, redis, own == null ? List.of() : List.of(own.grant));
+  }
+
+  private CompletableFuture<Boolean> inOrder(
+      Writes.Change change, List<Write> begun, Supplier<CompletableFuture<?>> command) {
+    Writes.Write write = writes.begin(change);
+    return write
+        .revoke()
+        .thenCompose(revoked -> write.turn())
+        .thenCompose(turn -> command.get())
+        .handle(
+            (ignored, failure) -> {
+              if (failure == null) {
+                write.succeeded();
+              } else {
+                write.failed(failure);
+              }
+              ended(begun, failure);
+              return true;
+            })
+        .thenCompose(ended -> returned(begun));
+  }
+
+  private void ended(List<Write> begun, @Nullable Throwable failure) {
+    for (Write write : begun) {
+      if (failure == null) {
+        write.confirmed = history.tick();
+      } else {
+        write.failed = history.tick();
+      }
+    }
+  }
+
+  /** The caller goes on, often to read or write the same key. */
+  private CompletableFuture<Boolean> returned(List<Write> begun) {
+    begun.forEach(write -> write.returned = history.tick());
+    String key = begun.get(random.nextInt(begun.size())).key;
+    int next = random.nextInt(8);
+    if (next < 3) {
+      pod.call(
+          "its next call",
+          pause(next == 0 ? 0 : 4)
+              .thenRun(
+                  () -> {
+                    if (world.pods.contains(pod)) {
+                      if (next == 2) {
+                        put(key);
+                      } else {
+                        read(key);
+                      }
+                    }
+                  }));
+    }
+    return DONE;
+  }
+
+  private static CompletableFuture<Boolean> done(CompletableFuture<?> step) {
+    return step.thenApply(ended -> true);
+  }
+
+  /** Completes after up to so many milliseconds. */
+  private CompletableFuture<Boolean> pause(int millis) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    pod.machine.schedule(() -> over.complete(true), random.nextLong(millis * 1_000_000L + 1));
+    return over;
+  }
+}

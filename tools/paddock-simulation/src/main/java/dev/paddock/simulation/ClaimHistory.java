@@ -1,0 +1,278 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.KeyRange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the applications of a {@link ClaimWorld} have written and loaded, and what may therefore be
+ * read or removed. Times are ticks, which order all events of a run.
+ */
+final class ClaimHistory {
+  private static final long NEVER = Long.MAX_VALUE;
+
+  enum Type {
+    PUT,
+    EVICTION,
+    /** The fence after a commit, which leaves stored values alone. */
+    FENCE
+  }
+
+  /** A put, an eviction or a fence of one key. A clear is one for each of its keys. */
+  final class Write {
+    final Pod pod;
+    final Type type;
+    final String key;
+    final int version;
+
+    /** The load that made it. */
+    final @Nullable Value own;
+
+    final long begun = tick();
+
+    /** When its caller went on. */
+    long returned = NEVER;
+
+    /** When Redis confirmed its own command. */
+    long confirmed = NEVER;
+
+    /** When its process next had no unconfirmed write at all. */
+    long settled = NEVER;
+
+    long failed = NEVER;
+    boolean sent;
+
+    /** Redis has lost it, or refused its revocation. */
+    boolean lost;
+
+    private Write(Pod pod, Type type, String key, @Nullable Value own) {
+      this.pod = pod;
+      this.type = type;
+      this.key = key;
+      this.version = version(key);
+      this.own = own;
+    }
+
+    @Override
+    public String toString() {
+      return "the " + type + " of " + key + " at version " + version + " by " + pod.name;
+    }
+  }
+
+  /** The result of one load or put. */
+  final class Value {
+    final Pod pod;
+    final String key;
+    final int version;
+    final @Nullable Write put;
+    final long begun = tick();
+    final String text;
+
+    /** When a fill first stored it. */
+    long filled = NEVER;
+
+    /** Redis failed its load, which is then fenced only within its process. */
+    boolean unprotected;
+
+    /** A put fences a load only for as long as its value is stored, and this load outlasted one. */
+    boolean outlastedPut;
+
+    private Value(Pod pod, String key, @Nullable Write put) {
+      this.pod = pod;
+      this.key = key;
+      this.version = version(key);
+      this.put = put;
+      this.text = (put == null ? "load" : "put") + begun + "-of-version" + version;
+    }
+  }
+
+  private final ClaimWorld world;
+  private final Map<String, Integer> versions = new HashMap<>();
+  private final Map<String, Value> values = new HashMap<>();
+  private final Map<String, Long> lastPutStored = new HashMap<>();
+  private final List<Write> writes = new ArrayList<>();
+  private long ticks;
+
+  ClaimHistory(ClaimWorld world) {
+    this.world = world;
+  }
+
+  long tick() {
+    return ++ticks;
+  }
+
+  private int version(String key) {
+    return versions.getOrDefault(key, 0);
+  }
+
+  /** Changes the rows of a range in the source. */
+  void change(KeyRange range) {
+    keysOf(range).forEach(key -> versions.merge(key, 1, Integer::sum));
+  }
+
+  private static List<String> keysOf(KeyRange range) {
+    return ClaimWorld.KEYS.stream()
+        .filter(key -> range.matcher().test(new KeyRange(key, false)))
+        .toList();
+  }
+
+  List<Write> begin(Pod pod, Type type, KeyRange range, @Nullable Value own) {
+    List<Write> begun = keysOf(range).stream().map(key -> new Write(pod, type, key, own)).toList();
+    writes.addAll(begun);
+    return begun;
+  }
+
+  /** Reads a row from the source. */
+  Value value(Pod pod, String key, @Nullable Write put) {
+    Value value = new Value(pod, key, put);
+    values.put(value.text, value);
+    return value;
+  }
+
+  void idle(Pod pod) {
+    for (Write write : writes) {
+      if (write.pod.equals(pod) && write.returned != NEVER && write.settled == NEVER) {
+        write.settled = tick();
+      }
+    }
+  }
+
+  void rolledBack() {
+    writes.forEach(write -> write.lost = true);
+  }
+
+  /** Redis has refused a command, so the unconfirmed writes of a key may miss their revocation. */
+  void refused(Pod pod, String key) {
+    for (Write write : writes) {
+      write.lost |=
+          write.pod.equals(pod)
+              && write.key.equals(key)
+              && write.confirmed == NEVER
+              && write.settled == NEVER;
+    }
+  }
+
+  // ---------------------------------------------------------------- reads
+
+  /** Checks what a read that began at {@code start} got from the cache. */
+  void checkRead(Pod reader, String key, long start, String text) {
+    Value value = values.get(text);
+    if (value == null || !value.key.equals(key)) {
+      world.violate(Invariant.I15, reader.name + " read " + text + " from " + key);
+      return;
+    }
+    for (Write write : writes) {
+      if (!write.key.equals(key) || write.version <= value.version || write.lost) {
+        continue;
+      }
+      boolean everywhere = Math.min(write.confirmed, write.settled) < start;
+      boolean here =
+          write.pod.equals(reader)
+              && write.returned < start
+              // A reader does not wait long for a put in the background.
+              && (write.type != Type.PUT || write.failed < start || world.healthy);
+      if ((everywhere || here) && outdates(write, value, here || write.settled < start)) {
+        world.violate(
+            everywhere ? Invariant.I9 : Invariant.I17,
+            reader.name + " read " + text + " after " + write);
+      }
+    }
+  }
+
+  /**
+   * Whether a write has to keep an older value from being read.
+   *
+   * @param inOrder whether the earlier writes of its process have to be in effect too
+   */
+  private boolean outdates(Write write, Value value, boolean inOrder) {
+    Write put = value.put;
+    if (put != null) {
+      return write.type != Type.FENCE
+          && (Math.min(put.confirmed, put.settled) < write.begun
+              || (inOrder && put.pod.equals(write.pod) && put.returned < write.begun));
+    }
+    if (value.equals(write.own) || (value.unprotected && !value.pod.equals(write.pod))) {
+      return false;
+    }
+    return switch (write.type) {
+      case PUT -> !value.outlastedPut;
+      // Under faults, a later put may take the place of an eviction that revoked nothing.
+      case EVICTION -> world.healthy || !value.outlastedPut;
+      case FENCE -> world.healthy && value.filled > write.settled;
+    };
+  }
+
+  // ---------------------------------------------------------------- the server
+
+  void offered(String text, boolean stored) {
+    Value value = requireNonNull(values.get(text));
+    value.outlastedPut |= lastPutStored.getOrDefault(value.key, 0L) > value.begun;
+    if (stored) {
+      value.filled = Math.min(value.filled, tick());
+    }
+  }
+
+  /** A fill has replaced a value. */
+  void checkFill(String before, String after) {
+    Write put = requireNonNull(values.get(before)).put;
+    if (put != null && !requireNonNull(values.get(after)).equals(put.own)) {
+      world.violate(Invariant.I22, "the fill of " + after + " replaced " + before);
+    }
+  }
+
+  /** A plain SET has stored a value. */
+  void checkSet(String before, String after, boolean background) {
+    Value value = requireNonNull(values.get(after));
+    lastPutStored.put(value.key, tick());
+    Write replaced = putBy(value.pod, before);
+    if (background && replaced != null && replaced.begun > value.begun) {
+      world.violate(Invariant.I22, after + " was put over the later " + before);
+    }
+  }
+
+  /** A command that a process sent in the background has deleted a value. */
+  void checkDelete(Pod pod, String before, boolean refusedBefore) {
+    Write put = putBy(pod, before);
+    if (put != null && !pod.overflowed && !refusedBefore && !isSuperseded(put)) {
+      world.violate(Invariant.I22, pod.name + " deleted its own latest write, " + before);
+    }
+  }
+
+  /** A put is sent unless a later write makes it obsolete, or its own revocation fails. */
+  void checkPutsWereSent(Pod pod) {
+    for (Write put : writes) {
+      if (put.pod.equals(pod)
+          && put.type == Type.PUT
+          && !put.sent
+          && (put.own == null || world.healthy)
+          && !pod.overflowed
+          && !isSuperseded(put)) {
+        world.violate(Invariant.I22, put + " was never sent");
+      }
+    }
+  }
+
+  private @Nullable Write putBy(Pod pod, String text) {
+    Value value = values.get(text);
+    return value != null && value.pod.equals(pod) ? value.put : null;
+  }
+
+  private boolean isSuperseded(Write put) {
+    return writes.stream()
+        .anyMatch(
+            other ->
+                other.pod.equals(put.pod)
+                    && other.key.equals(put.key)
+                    && other.begun > put.begun
+                    && other.type != Type.FENCE);
+  }
+}

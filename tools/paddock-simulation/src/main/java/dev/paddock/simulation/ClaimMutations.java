@@ -1,0 +1,98 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.Mutation.ENGINE;
+import static dev.paddock.simulation.Mutation.REDIS;
+
+import java.util.List;
+
+/** Mutations of the write order and the fences of adopted caches. */
+final class ClaimMutations {
+  private static final String LEDGER = ENGINE + "adopt/Ledger.java";
+  private static final String WRITES = ENGINE + "adopt/OrderedWrites.java";
+  private static final String FENCES = ENGINE + "adopt/Fences.java";
+
+  private ClaimMutations() {}
+
+  private static Mutation of(String name, String what, String file, String... fromAndTo) {
+    return Mutation.of(name, what, file, Worlds.CLAIMS, fromAndTo);
+  }
+
+  static List<Mutation> all() {
+    return List.of(
+        of(
+            "replay-ignores-later-put",
+            "an eviction or its replay deletes although a put has begun since",
+            LEDGER,
+            "if (latest == null) {",
+            "if (latest == null && write.isPut) {",
+            "(latest.isPut || write.isPut || !busy.isDone())",
+            "(latest != null && (write.isPut || !busy.isDone()))"),
+        of(
+            "replay-deletes-stored-put",
+            "the replay of a put deletes its value although Redis has stored it",
+            REDIS + "adopted_delete.lua",
+            "redis.sha1hex(found) == ARGV[1]",
+            "false"),
+        of(
+            "sweep-ignores-spared",
+            "a clear deletes keys that its process has written since",
+            LEDGER,
+            " && !clear.spared.containsKey(key)",
+            ""),
+        of(
+            "put-overtakes-delete",
+            "a caller's put does not wait for a delete in progress",
+            WRITES,
+            "ledger.busy(write.key)",
+            "DONE"),
+        of(
+            "clear-misses-earlier-put",
+            "a background put lands after a later clear has passed its key",
+            WRITES,
+            "new LinkedHashSet<>(ledger.putsWithin(clear))",
+            "new LinkedHashSet<>()"),
+        of(
+            "delete-before-revoke",
+            "an eviction deletes the value first and the lease afterwards",
+            WRITES,
+            "revoked = fences.revoke(change);",
+            "revoked = change.value() == null ? DONE : fences.revoke(change);",
+            "write.deleter.delete(write.key.bytes(), write.digest)",
+            "write.deleter.delete(write.key.bytes(), write.digest).thenCompose(deleted ->"
+                + " fences.revoke(new Change(write.key, null, write.deleter, own)))"),
+        of(
+            "own-eviction-spares-any",
+            "a load's own eviction leaves the lease of another load",
+            REDIS + "adopted_revoke.lua",
+            " and string.sub(text, 1, 32) == ARGV[1]",
+            ""),
+        of(
+            "own-eviction-spares-epoch",
+            "a load's own eviction lets an earlier load of its epoch fill",
+            REDIS + "adopted_revoke.lua",
+            "and string.sub(text, 51, 60) == '0000000001'",
+            ""),
+        of(
+            "read-before-repair",
+            "a process reads a key whose clear is unconfirmed",
+            WRITES,
+            "KeyWrite repair = ledger.repair(key);",
+            "KeyWrite repair = null;"),
+        of(
+            "slow-put-revives-evicted",
+            "a reader that outwaits a put trusts the value that was evicted before it",
+            WRITES,
+            "write.guard != Guard.DISTRUST",
+            "write.isPut && !write.failed"),
+        of(
+            "commit-not-fenced",
+            "a load that began before a commit stores its row afterwards",
+            FENCES,
+            "      revoke(change)\n",
+            "      completedFuture(true)\n"));
+  }
+}

@@ -1,0 +1,231 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheBuilder;
+import dev.paddock.Otherwise;
+import dev.paddock.Paddock;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.redis.RedisReplyException;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.KeyState;
+import dev.paddock.testkit.RedisRequest;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applications that read and write an adopted cache themselves, and use the engine for claims and
+ * write order. {@link ClaimApp} is one of them, and {@link ClaimHistory} has the rules.
+ */
+final class ClaimWorld extends FleetWorld {
+  static final List<String> KEYS = List.of("c::a1", "c::a2", "c::b1", "c::b2");
+  static final KeyRange ALL = new KeyRange("c::*", true);
+  private static final KeyRange SOME = new KeyRange("c::a?", true);
+  private static final Set<Kind> HARMLESS =
+      Set.of(Kind.FAILING_LOAD, Kind.LONG_LOAD, Kind.RATE, Kind.WALL_STEP);
+
+  final ClaimHistory history = new ClaimHistory(this);
+
+  /** Whether Redis, the network and the processes work throughout. */
+  final boolean healthy;
+
+  final Duration ttl;
+  final int loadMillis;
+  final long handOffNanos;
+
+  /** The prefix that a deleter knows, or none. It decides what an overflow does. */
+  final String knownPrefix;
+
+  final boolean exclusivePrefix;
+  private final int keys;
+  private final double backgroundShare;
+  private final double ownChangeShare;
+  private final long optionSeed;
+
+  /** By connection name, those that have ended included. */
+  private final Map<String, ClaimApp> apps = new LinkedHashMap<>();
+
+  ClaimWorld(Setup setup, boolean traced) {
+    super(setup, traced);
+    healthy =
+        plan.steps().stream()
+            .allMatch(step -> !step.kind().isFault() || HARMLESS.contains(step.kind()));
+    ttl = random.nextInt(4) == 0 ? draws.millis(20, 1_000) : Duration.ofMinutes(30);
+    loadMillis = List.of(3, 30, 300).get(random.nextInt(3));
+    handOffNanos = random.nextBoolean() ? 5_000_000 : 100_000;
+    knownPrefix = random.nextInt(4) == 0 ? "" : "c::";
+    exclusivePrefix = random.nextBoolean();
+    keys = random.nextInt(1, KEYS.size() + 1);
+    backgroundShare = List.of(0.0, 0.8, 1.0).get(random.nextInt(3));
+    ownChangeShare = random.nextBoolean() ? 0 : 0.3;
+    optionSeed = random.nextLong();
+    server().setObserver(new ServerWatcher());
+  }
+
+  boolean writesInBackground() {
+    return random.nextDouble() < backgroundShare;
+  }
+
+  boolean loadChangesItsKey() {
+    return random.nextDouble() < ownChangeShare;
+  }
+
+  @Override
+  void build(Pod pod, Paddock paddock) {
+    CacheBuilder<Object, Object> builder = paddock.cache("c", RawValues.INSTANCE);
+    builder.coolDown(Duration.ofMillis(has(0) && has(1) ? 200 : 0));
+    if (has(2)) {
+      builder.leaseTime(Duration.ofMillis(100)).renewal(has(3));
+    }
+    if (has(4) && has(5)) {
+      builder.maxLoadTime(Duration.ofMillis(300));
+    }
+    if (has(6) && has(7)) {
+      builder.maxWait(Duration.ofMillis(100)).otherwise(Otherwise.loadDegraded());
+    }
+    if (has(8) && has(9)) {
+      builder.loadLimit("source", 2);
+    }
+    if (has(10)) {
+      builder.maxQueuedInvalidations(has(11) ? 1 : 2);
+    }
+    apps.put(pod.client, new ClaimApp(this, pod, RawValues.build(builder)));
+  }
+
+  /** A coin that falls the same way for all processes. */
+  private boolean has(int coin) {
+    return (optionSeed >> coin & 1) == 1;
+  }
+
+  private ClaimApp app(Pod pod) {
+    return requireNonNull(apps.get(pod.client));
+  }
+
+  @Override
+  void perform(Pod pod, Step step) {
+    ClaimApp app = app(pod);
+    String key = KEYS.get((int) step.amount() % keys);
+    KeyRange pattern = step.amount() % 3 == 0 ? SOME : ALL;
+    switch (step.kind()) {
+      case PUT -> app.put(key);
+      case INVALIDATE -> app.evict(new KeyRange(key, false));
+      case CLEAR -> app.evict(pattern);
+      case CHANGE -> app.transaction(step.amount() < 300 ? pattern : new KeyRange(key, false));
+      case GET_MANY ->
+          pods.stream()
+              .filter(each -> each.isOpen() && !each.machine.isFrozen())
+              .forEach(each -> app(each).read(key));
+      default -> app.read(key);
+    }
+  }
+
+  void noteIdleProcesses() {
+    for (ClaimApp app : apps.values()) {
+      if (app.writes.isIdle()) {
+        history.idle(app.pod);
+      }
+    }
+  }
+
+  @Override
+  void checkRecovery(long healedNanos) {
+    pause(Duration.ofSeconds(5));
+    noteIdleProcesses();
+    for (Pod pod : pods) {
+      ClaimApp app = app(pod);
+      if (app.cache.queuedInvalidations() > 0 || !(app.writes.isIdle() || pod.dropped)) {
+        violate(Invariant.I17, pod.name + " still has unconfirmed writes after recovery");
+      }
+      history.checkPutsWereSent(pod);
+      KEYS.forEach(app::read);
+    }
+    awaitAnswers();
+    pause(Duration.ofHours(1));
+    if (!server().snapshot().isEmpty() || server().subscriptionCount() > 0) {
+      violate(Invariant.I12, "a subscription or key is left: " + server().snapshot().keySet());
+    }
+  }
+
+  @Override
+  void forgot(int server, boolean rolledBack) {
+    if (rolledBack) {
+      history.rolledBack();
+    }
+  }
+
+  @Override
+  boolean mayArriveTwice(RedisRequest request) {
+    String name = Texts.name(request);
+    return !name.startsWith("APP_") && (!name.startsWith("ADOPTED_") || name.endsWith("FILL"));
+  }
+
+  /** Shows the history what each command has done to a value. */
+  private final class ServerWatcher extends Watcher {
+    /** The connections on which a refused script was replaced by a plain DEL. */
+    private final Set<String> refused = new HashSet<>();
+
+    private String before = "";
+
+    ServerWatcher() {
+      super(0);
+    }
+
+    private String stored(RedisRequest request) {
+      KeyState state =
+          request.keys().isEmpty()
+              ? null
+              : servers.get(0).state(StoreKey.of(request.keys().get(0)));
+      return state == null || state.string() == null ? "" : state.string();
+    }
+
+    @Override
+    public void before(RedisRequest request) {
+      before = stored(request);
+    }
+
+    @Override
+    void check(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
+      ClaimApp app = apps.get(request.client());
+      if (app == null || request.keys().isEmpty()) {
+        return;
+      }
+      String name = Texts.name(request);
+      String key = Texts.text(request.keys().get(0));
+      String after = stored(request);
+      if (error != null) {
+        if (name.equals("ADOPTED_DELETE")) {
+          refused.add(request.client());
+        } else if (name.equals("APP_DEL") && key.startsWith("pdk:")) {
+          // A refused revocation does not fail its eviction, and a scan ends at the first one.
+          KEYS.forEach(each -> history.refused(app.pod, each));
+        }
+      } else if (name.equals("APP_SET")) {
+        history.checkSet(before, after, isInBackground(request));
+      } else if (name.equals("ADOPTED_FILL")) {
+        String value = Texts.arg(request, 1);
+        history.offered(value, after.equals(value));
+        if (!before.isEmpty() && !before.equals(after)) {
+          history.checkFill(before, after);
+        }
+      } else if (after.isEmpty()
+          && (name.equals("ADOPTED_DELETE")
+              || (name.equals("APP_DEL") && isInBackground(request)))) {
+        history.checkDelete(app.pod, before, refused.contains(request.client()));
+      }
+    }
+
+    private static boolean isInBackground(RedisRequest request) {
+      return Texts.arg(request, 0).equals(AppConnection.BACKGROUND);
+    }
+  }
+}
