@@ -311,6 +311,8 @@ final class ArchitectureTest {
         .definedBy(base + ".adopt")
         .layer("load")
         .definedBy(base + ".load")
+        .layer("limit")
+        .definedBy(base + ".limit")
         .layer("entry")
         .definedBy(base + ".entry")
         .layer("store")
@@ -327,10 +329,12 @@ final class ArchitectureTest {
         .mayOnlyBeAccessedByLayers("cache")
         .whereLayer("load")
         .mayOnlyBeAccessedByLayers("cache", "adopt")
+        .whereLayer("limit")
+        .mayOnlyBeAccessedByLayers("cache", "load")
         .whereLayer("entry")
         .mayOnlyBeAccessedByLayers("cache", "adopt", "load")
         .whereLayer("store")
-        .mayOnlyBeAccessedByLayers("cache", "adopt", "load", "entry")
+        .mayOnlyBeAccessedByLayers("cache", "adopt", "load", "limit", "entry")
         .ensureAllClassesAreContainedInArchitectureIgnoring("dev.paddock", "dev.paddock.spi")
         .check(MAIN);
   }

@@ -4,8 +4,12 @@
  */
 package dev.paddock.internal.load;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.internal.Serial;
-import dev.paddock.internal.load.Permit.Outcome;
+import dev.paddock.internal.limit.LoadLimiter;
+import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.limit.Permit.Outcome;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,7 +30,12 @@ final class BatchPermit<K, V> {
   private BatchPermit(CacheParts<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.Claim> claims) {
     this.runs = new LinkedHashSet<>(runs);
     this.serial = new Serial(LoadLimiter::logBug);
-    this.permit = new Permit(cache, claims, outcome -> serial.execute(() -> onPermit(outcome)));
+    this.permit =
+        new Permit(
+            requireNonNull(cache.limiter()),
+            cache.config(),
+            claims,
+            outcome -> serial.execute(() -> onPermit(outcome)));
   }
 
   /** Null if the loads need no permit. */

@@ -10,6 +10,7 @@ import dev.paddock.BulkContext;
 import dev.paddock.BulkLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.internal.entry.KeySpace;
+import dev.paddock.internal.limit.Permit;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
@@ -300,7 +301,8 @@ public final class BulkLoad<K, V> implements AsyncLoader<K, V> {
 
   private void load(List<Part<K, V>> parts, long number, List<Permit> permits) {
     if (runsElsewhere()) {
-      permits.forEach(permit -> permit.expireIfForgotten(cache));
+      permits.forEach(
+          permit -> permit.expireIfForgotten(cache.config().maxLoadTime(), cache.events()));
     }
     Environment.Timer overdue = limitRun(number);
     Map<K, Part<K, V>> byKey = new LinkedHashMap<>();

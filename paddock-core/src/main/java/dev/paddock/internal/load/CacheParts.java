@@ -13,6 +13,7 @@ import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.entry.LocalState;
+import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.PendingInvalidations;

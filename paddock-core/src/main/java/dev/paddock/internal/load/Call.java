@@ -9,6 +9,8 @@ import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.internal.entry.EntryPolicy;
+import dev.paddock.internal.limit.LoadLimiter;
+import dev.paddock.internal.limit.Permit;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The caller's own code and decoding run in its <em>context</em>: its thread if it blocks, the
  * executor if it does not.
  */
-public abstract class Call<K, V> {
+public abstract class Call<K, V> implements LoadLimiter.Waiter {
   static final long NOT_WAITING = Long.MIN_VALUE;
 
   public final K key;
@@ -198,8 +200,19 @@ public abstract class Call<K, V> {
   }
 
   /** Whether its load goes before refreshes. */
-  boolean needsValue() {
+  @Override
+  public boolean needsValue() {
     return !refresh && !refreshing;
+  }
+
+  @Override
+  public boolean isNested() {
+    return nested;
+  }
+
+  @Override
+  public List<Permit> permits() {
+    return permits;
   }
 
   void blockOnKey(LoadLimiter limiter) {

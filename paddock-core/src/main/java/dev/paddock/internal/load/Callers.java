@@ -7,6 +7,7 @@ package dev.paddock.internal.load;
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.WaitObserver;
+import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.store.EngineContext;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -17,6 +17,7 @@ import dev.paddock.internal.Limits;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.entry.LocalState;
+import dev.paddock.internal.limit.LoadGate;
 import dev.paddock.internal.load.Fallbacks.Reason;
 import dev.paddock.internal.load.LoadAttempt.Background;
 import dev.paddock.internal.store.EngineContext;

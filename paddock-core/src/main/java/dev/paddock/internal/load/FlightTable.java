@@ -10,6 +10,7 @@ import dev.paddock.Loader;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.LoadedValue;
+import dev.paddock.internal.limit.LoadGate;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;

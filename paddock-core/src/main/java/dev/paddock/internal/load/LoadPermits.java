@@ -8,8 +8,11 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Loader;
 import dev.paddock.internal.Serial;
+import dev.paddock.internal.limit.LoadGate;
+import dev.paddock.internal.limit.LoadLimiter;
+import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.load.LoadAttempt.Background;
-import dev.paddock.internal.load.Permit.Outcome;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
 import java.util.List;
@@ -95,7 +98,8 @@ final class LoadPermits<K, V> {
     if (limiter != null) {
       Permit requested =
           new Permit(
-              cache,
+              limiter,
+              cache.config(),
               List.of(requireNonNull(claim)),
               outcome -> serial.execute(() -> onPermit(outcome)));
       permit = requested;
@@ -261,7 +265,7 @@ final class LoadPermits<K, V> {
     }
     missing = held == null || batched || (taken.getAndSet(true) && !cache.engine().isClosed());
     if (held != null && !missing && LoadRun.isAsynchronous(loader)) {
-      held.expireIfForgotten(cache);
+      held.expireIfForgotten(cache.config().maxLoadTime(), cache.events());
     }
     return !missing;
   }

@@ -12,6 +12,7 @@ import dev.paddock.Loader;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryPolicy;
+import dev.paddock.internal.limit.Permit;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.List;

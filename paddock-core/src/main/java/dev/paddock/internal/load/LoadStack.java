@@ -6,6 +6,7 @@ package dev.paddock.internal.load;
 
 import dev.paddock.RecursiveLoadException;
 import dev.paddock.internal.entry.KeySpace;
+import dev.paddock.internal.limit.Permit;
 import dev.paddock.spi.StoreKey;
 import java.util.Collection;
 import java.util.List;

@@ -106,14 +106,14 @@ final class FleetMutations {
         Mutation.of(
             "fallback-takes-all",
             "without Redis, each process uses the whole limit",
-            ENGINE + "load/PermitLease.java",
+            ENGINE + "limit/PermitLease.java",
             Worlds.LIMIT,
             "allowed = share();",
             "allowed = limit.permits();"),
         Mutation.of(
             "permit-lent-twice",
             "parallel nested loads all borrow the same permit",
-            ENGINE + "load/Permit.java",
+            ENGINE + "limit/Permit.java",
             Worlds.LIMIT,
             " && users.peekLast() == lender",
             ""));

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load;
+package dev.paddock.internal.limit;
 
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.ShortLock;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * line is full it is refused. Thread-safe.
  */
 public final class LoadGate {
-  static final int NO_LIMIT = Integer.MAX_VALUE;
+  public static final int NO_LIMIT = Integer.MAX_VALUE;
 
   private final int most;
   private final int mostQueued;
@@ -35,7 +35,7 @@ public final class LoadGate {
   }
 
   /** The limits of one cache. */
-  final class Room {
+  public final class Room {
     private final int mostHere;
     private final int mostQueuedHere;
     private int runningHere;
@@ -47,7 +47,7 @@ public final class LoadGate {
     }
 
     /** Whether anything can ever have to wait. */
-    boolean isLimited() {
+    public boolean isLimited() {
       return most != NO_LIMIT || mostHere != NO_LIMIT;
     }
 
@@ -62,7 +62,7 @@ public final class LoadGate {
      *     this method has returned if that is asked for in a turn which {@code onPlace} needs
      * @return the ticket, which is to be given back; null if the line is full
      */
-    @Nullable Ticket enter(Runnable onPlace) {
+    public @Nullable Ticket enter(Runnable onPlace) {
       Ticket ticket = new Ticket(this, onPlace);
       if (!isLimited()) {
         ticket.state = State.FREE;
@@ -86,7 +86,7 @@ public final class LoadGate {
     }
 
     /** A place beside the limits, for a load that another one waits for. */
-    Ticket enterBeside() {
+    public Ticket enterBeside() {
       Ticket ticket = new Ticket(this, () -> {});
       ticket.state = State.FREE;
       return ticket;
@@ -102,7 +102,7 @@ public final class LoadGate {
   }
 
   /** The right to run one load, or a place in the line for it. */
-  final class Ticket {
+  public final class Ticket {
     private final Room room;
     private final Runnable onPlace;
     private volatile State state = State.OUT;
@@ -119,13 +119,13 @@ public final class LoadGate {
     }
 
     /** Whether the load may run. */
-    boolean isIn() {
+    public boolean isIn() {
       State now = state;
       return now == State.IN || now == State.FREE;
     }
 
     /** Gives the place back, here or in the line. Idempotent. */
-    void leave() {
+    public void leave() {
       if (state == State.FREE) {
         return;
       }
@@ -169,7 +169,7 @@ public final class LoadGate {
    * @param most how many of its loads run at once
    * @param mostQueued how many of them stand in line
    */
-  Room room(int most, int mostQueued) {
+  public Room room(int most, int mostQueued) {
     return new Room(most, mostQueued);
   }
 

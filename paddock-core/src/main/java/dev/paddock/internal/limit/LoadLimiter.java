@@ -2,13 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load;
+package dev.paddock.internal.limit;
 
 import dev.paddock.LoadLimit;
 import dev.paddock.LoadLimitState;
 import dev.paddock.internal.Serial;
-import dev.paddock.internal.load.Permit.Claim;
-import dev.paddock.internal.load.Permit.Outcome;
+import dev.paddock.internal.limit.Permit.Claim;
+import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayDeque;
@@ -29,10 +29,22 @@ import org.jspecify.annotations.Nullable;
  * without a round trip; {@link PermitLease} adjusts how many the process holds. Thread-safe.
  */
 public final class LoadLimiter {
+  /** A call that waits for a load. */
+  public interface Waiter {
+    /** Whether it has no value to serve meanwhile. */
+    boolean needsValue();
+
+    /** Whether a loader has made it. */
+    boolean isNested();
+
+    /** The permits of the loaders that wait for it. */
+    List<Permit> permits();
+  }
+
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   final LoadLimit limit;
-  private final EngineContext engine;
+  final EngineContext engine;
   private final Serial serial = new Serial(LoadLimiter::logBug);
   private final PermitLease lease;
   private final BlockedCalls blocked = new BlockedCalls();
@@ -71,7 +83,7 @@ public final class LoadLimiter {
     this.lastGrantNanos = engine.env().nanoTime();
   }
 
-  static void logBug(Throwable bug) {
+  public static void logBug(Throwable bug) {
     LOGGER.log(
         System.Logger.Level.ERROR, "A load limit failed inside Paddock: please report this", bug);
   }
@@ -91,7 +103,7 @@ public final class LoadLimiter {
     return done;
   }
 
-  void request(Permit permit, boolean parked) {
+  public void request(Permit permit, boolean parked) {
     execute(
         () -> {
           if (permit.released) {
@@ -112,7 +124,7 @@ public final class LoadLimiter {
         });
   }
 
-  void unpark(Permit permit) {
+  public void unpark(Permit permit) {
     execute(
         () -> {
           if (queued.contains(permit) && permit.parked) {
@@ -124,12 +136,12 @@ public final class LoadLimiter {
   }
 
   /** Gives a load the priority and the permits of a call that waits for it. */
-  void join(Claim claim, Call<?, ?> call) {
+  public void join(Claim claim, Waiter call) {
     boolean urgent = call.needsValue();
     execute(
         () -> {
           claim.foreground |= urgent;
-          claim.nested |= call.nested;
+          claim.nested |= call.isNested();
           claim.lenders.addAll(lenders(call));
           if (claim.permit != null && queued.contains(claim.permit)) {
             inherit(claim.permit, claim);
@@ -137,8 +149,8 @@ public final class LoadLimiter {
         });
   }
 
-  private List<Permit> lenders(Call<?, ?> call) {
-    List<Permit> lenders = new ArrayList<>(call.permits);
+  private List<Permit> lenders(Waiter call) {
+    List<Permit> lenders = new ArrayList<>(call.permits());
     lenders.removeIf(permit -> permit.limiter != this || permit.released);
     return lenders;
   }
@@ -195,7 +207,7 @@ public final class LoadLimiter {
    *
    * @param key the key that another process holds; null for a wait outside this limit
    */
-  Runnable block(Call<?, ?> call, @Nullable StoreKey key) {
+  public Runnable block(Waiter call, @Nullable StoreKey key) {
     BlockedCalls.Wait wait = new BlockedCalls.Wait(key, lenders(call), engine.env().nanoTime());
     if (wait.lenders.isEmpty() && (key == null || !call.needsValue())) {
       return () -> {};

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load;
+package dev.paddock.internal.limit;
 
 import dev.paddock.spi.StoreKey;
 import java.util.LinkedHashSet;

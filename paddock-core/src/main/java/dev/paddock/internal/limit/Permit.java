@@ -2,12 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load;
+package dev.paddock.internal.limit;
 
-import static java.util.Objects.requireNonNull;
-
+import dev.paddock.CacheConfiguration;
+import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashSet;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * One loader call's request for a permit of a {@link LoadLimiter}, and then its use of it. Its
  * fields belong to the limiter's serialized tasks.
  */
-final class Permit {
-  enum Outcome {
+public final class Permit {
+  public enum Outcome {
     GRANTED,
     /** No permit is free; {@link #GRANTED} may follow. */
     QUEUED,
@@ -30,7 +31,7 @@ final class Permit {
   }
 
   /** One key of the load, and who needs it. */
-  static final class Claim {
+  public static final class Claim {
     final String key;
     final Set<Permit> lenders = new LinkedHashSet<>();
     boolean foreground;
@@ -40,13 +41,13 @@ final class Permit {
     /** Runs when a loader in another process waits for the key while it is queued here. */
     final Runnable giveWay;
 
-    Claim(StoreKey key, Runnable giveWay) {
+    public Claim(StoreKey key, Runnable giveWay) {
       this.giveWay = giveWay;
       this.key = BlockedCalls.digest(key);
     }
   }
 
-  final LoadLimiter limiter;
+  public final LoadLimiter limiter;
   final List<Claim> claims;
   final Consumer<Outcome> listener;
   final String cache;
@@ -71,11 +72,15 @@ final class Permit {
   volatile boolean released;
   private volatile Environment.@Nullable Timer expiry;
 
-  Permit(CacheParts<?, ?> cache, List<Claim> claims, Consumer<Outcome> listener) {
-    this.limiter = requireNonNull(cache.limiter());
-    this.cache = cache.config().name();
-    this.maxQueued = cache.config().maxQueuedLoads();
-    this.startNanos = cache.engine().env().nanoTime();
+  public Permit(
+      LoadLimiter limiter,
+      CacheConfiguration<?, ?> config,
+      List<Claim> claims,
+      Consumer<Outcome> listener) {
+    this.limiter = limiter;
+    this.cache = config.name();
+    this.maxQueued = config.maxQueuedLoads();
+    this.startNanos = limiter.engine.env().nanoTime();
     this.claims = claims;
     this.listener = listener;
   }
@@ -93,7 +98,7 @@ final class Permit {
   }
 
   /** The permits of both lists that have not been released. */
-  static List<Permit> union(List<Permit> first, List<Permit> second) {
+  public static List<Permit> union(List<Permit> first, List<Permit> second) {
     if (second.isEmpty()) {
       return first;
     }
@@ -104,24 +109,20 @@ final class Permit {
   }
 
   /** Keeps a future that never completes from taking the permit away from the fleet for good. */
-  void expireIfForgotten(CacheParts<?, ?> parts) {
+  public void expireIfForgotten(Duration maxLoadTime, CacheEvents events) {
     expiry =
-        parts
-            .engine()
-            .schedule(
-                () -> {
-                  parts
-                      .events()
-                      .loadLimitDegraded(
-                          limiter.limit.name(),
-                          "took a permit back from an asynchronous load after three times maxLoadTime");
-                  release();
-                },
-                3 * parts.config().maxLoadTime().toNanos());
+        limiter.engine.schedule(
+            () -> {
+              events.loadLimitDegraded(
+                  limiter.limit.name(),
+                  "took a permit back from an asynchronous load after three times maxLoadTime");
+              release();
+            },
+            3 * maxLoadTime.toNanos());
   }
 
   /** Returns the permit or leaves the queue. Idempotent, and safe on any thread. */
-  void release() {
+  public void release() {
     if (!released) {
       released = true;
       limiter.release(this);
