@@ -20,7 +20,7 @@ import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes;
-import dev.paddock.simulation.ClaimHistory.Type;
+import dev.paddock.simulation.ClaimHistory.Effect;
 import dev.paddock.simulation.ClaimHistory.Value;
 import dev.paddock.simulation.ClaimHistory.Write;
 import java.time.Duration;
@@ -210,7 +210,7 @@ final class ClaimApp {
   private CompletableFuture<Boolean> put(String key, @Nullable Load own) {
     KeyRange range = new KeyRange(key, false);
     history.change(range);
-    Write put = history.begin(pod, Type.PUT, range, own == null ? null : own.value).get(0);
+    Write put = history.begin(pod, Effect.PUT, range, own == null ? null : own.value).get(0);
     String value = history.value(pod, key, put).text;
     Writes.Change change = change(range, bytes(value), own);
     if (!world.writesInBackground()) {
@@ -237,7 +237,7 @@ final class ClaimApp {
   }
 
   private CompletableFuture<Boolean> remove(KeyRange range, @Nullable Load own) {
-    List<Write> begun = history.begin(pod, Type.EVICTION, range, own == null ? null : own.value);
+    List<Write> begun = history.begin(pod, Effect.EVICTION, range, own == null ? null : own.value);
     Writes.Change change = change(range, null, own);
     String what = "evict " + range.text() + (own == null ? "" : " in " + own.value.text);
     if (!world.writesInBackground()) {
@@ -259,7 +259,7 @@ final class ClaimApp {
                   pod.trace(() -> "commits " + range.text());
                   history.change(range);
                   List<Write> begun =
-                      history.begin(pod, Type.FENCE, range, own == null ? null : own.value);
+                      history.begin(pod, Effect.FENCE, range, own == null ? null : own.value);
                   Writes.Pending fence = writes.fence(change(range, null, own));
                   return world.writesInBackground()
                       ? returned(begun)

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class ClaimHistory {
   private static final long NEVER = Long.MAX_VALUE;
 
-  enum Type {
+  enum Effect {
     PUT,
     EVICTION,
     /** The fence after a commit, which leaves stored values alone. */
@@ -30,7 +30,7 @@ final class ClaimHistory {
   /** A put, an eviction or a fence of one key. A clear is one for each of its keys. */
   final class Write {
     final Pod pod;
-    final Type type;
+    final Effect effect;
     final String key;
     final int version;
 
@@ -54,9 +54,9 @@ final class ClaimHistory {
     /** Redis has lost it, or refused its revocation. */
     boolean lost;
 
-    private Write(Pod pod, Type type, String key, @Nullable Value own) {
+    private Write(Pod pod, Effect effect, String key, @Nullable Value own) {
       this.pod = pod;
-      this.type = type;
+      this.effect = effect;
       this.key = key;
       this.version = version(key);
       this.own = own;
@@ -64,7 +64,7 @@ final class ClaimHistory {
 
     @Override
     public String toString() {
-      return "the " + type + " of " + key + " at version " + version + " by " + pod.name;
+      return "the " + effect + " of " + key + " at version " + version + " by " + pod.name;
     }
   }
 
@@ -125,8 +125,9 @@ final class ClaimHistory {
         .toList();
   }
 
-  List<Write> begin(Pod pod, Type type, KeyRange range, @Nullable Value own) {
-    List<Write> begun = keysOf(range).stream().map(key -> new Write(pod, type, key, own)).toList();
+  List<Write> begin(Pod pod, Effect effect, KeyRange range, @Nullable Value own) {
+    List<Write> begun =
+        keysOf(range).stream().map(key -> new Write(pod, effect, key, own)).toList();
     writes.addAll(begun);
     return begun;
   }
@@ -179,7 +180,7 @@ final class ClaimHistory {
           write.pod.equals(reader)
               && write.returned < start
               // A reader does not wait long for a put in the background.
-              && (write.type != Type.PUT || write.failed < start || world.healthy);
+              && (write.effect != Effect.PUT || write.failed < start || world.healthy);
       if ((everywhere || here) && outdates(write, value, here || write.settled < start)) {
         world.violate(
             everywhere ? Invariant.I9 : Invariant.I17,
@@ -196,14 +197,14 @@ final class ClaimHistory {
   private boolean outdates(Write write, Value value, boolean inOrder) {
     Write put = value.put;
     if (put != null) {
-      return write.type != Type.FENCE
+      return write.effect != Effect.FENCE
           && (Math.min(put.confirmed, put.settled) < write.begun
               || (inOrder && put.pod.equals(write.pod) && put.returned < write.begun));
     }
     if (value.equals(write.own) || (value.unprotected && !value.pod.equals(write.pod))) {
       return false;
     }
-    return switch (write.type) {
+    return switch (write.effect) {
       case PUT -> !value.outlastedPut;
       // Under faults, a later put may take the place of an eviction that revoked nothing.
       case EVICTION -> world.healthy || !value.outlastedPut;
@@ -251,7 +252,7 @@ final class ClaimHistory {
   void checkPutsWereSent(Pod pod) {
     for (Write put : writes) {
       if (put.pod.equals(pod)
-          && put.type == Type.PUT
+          && put.effect == Effect.PUT
           && !put.sent
           && (put.own == null || world.healthy)
           && !pod.overflowed
@@ -273,6 +274,6 @@ final class ClaimHistory {
                 other.pod.equals(put.pod)
                     && other.key.equals(put.key)
                     && other.begun > put.begun
-                    && other.type != Type.FENCE);
+                    && other.effect != Effect.FENCE);
   }
 }

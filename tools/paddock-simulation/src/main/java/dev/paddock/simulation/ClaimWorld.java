@@ -104,7 +104,7 @@ final class ClaimWorld extends FleetWorld {
 
   /** A coin that falls the same way for all processes. */
   private boolean has(int coin) {
-    return (optionSeed >> coin & 1) == 1;
+    return ((optionSeed >> coin) & 1) == 1;
   }
 
   private ClaimApp app(Pod pod) {

@@ -80,8 +80,8 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--world",
       paramLabel = "NAME",
       description =
-          "Only one kind: cache, lease, redlock, bulk, options, tags, mixed, adopted, eviction,"
-              + " replay, outbox, limit.")
+          "Only one kind: cache, lease, redlock, bulk, options, tags, mixed, adopted, claims,"
+              + " eviction, replay, outbox, limit.")
   private @Nullable String world;
 
   @Option(
