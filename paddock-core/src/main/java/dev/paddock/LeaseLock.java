@@ -252,7 +252,8 @@ public final class LeaseLock implements AutoCloseable {
    * and held leases are reported as lost. Calling it again has no effect.
    *
    * <p>Held leases are <em>not</em> released, because their work may still be running. Release them
-   * first, or the next holder may have to wait until they expire.
+   * first, or the next holder may have to wait until they expire. A release that the store has not
+   * answered yet is given up with a warning.
    */
   @Override
   public void close() {

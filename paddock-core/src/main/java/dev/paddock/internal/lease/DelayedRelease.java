@@ -36,6 +36,7 @@ final class DelayedRelease {
   /** Until when the store is known to keep the lease. */
   private volatile long coveredNanos;
 
+  private volatile boolean answered;
   private volatile boolean warned;
 
   DelayedRelease(
@@ -96,6 +97,7 @@ final class DelayedRelease {
   }
 
   private void onKept(long keptUntilNanos, long grantedMillis, boolean expires) {
+    answered = true;
     coveredNanos = keptUntilNanos;
     long longestMillis = engine.store().leaseTimeMax().toMillis();
     if (untilNanos - keptUntilNanos > 0) {
@@ -133,6 +135,9 @@ final class DelayedRelease {
 
   /** Leaves the rest of the hold to the store. */
   void onClose() {
+    if (!answered && coveredNanos - untilNanos > 0) {
+      LeaseEngine.warnUnreleased(name);
+    }
     warnIfEarly(coveredNanos, "the lock was closed");
   }
 

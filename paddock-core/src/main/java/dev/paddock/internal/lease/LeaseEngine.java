@@ -29,11 +29,13 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -55,6 +57,7 @@ public final class LeaseEngine {
   private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
   private final Set<DelayedRelease> delayed = ConcurrentHashMap.newKeySet();
+  private final Queue<CleanUp> pausedCleanUps = new ConcurrentLinkedQueue<>();
   private final LeaseIdentity identity;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -71,6 +74,14 @@ public final class LeaseEngine {
 
   /** The arguments of a {@link #release} that has not been sent yet. */
   record Release(String name, String owner, long forNanos, Consumer<@Nullable Boolean> then) {}
+
+  /** A release that is repeated until the store answers; "held" unless an acquire failed. */
+  private record CleanUp(
+      String name, String owner, long untilNanos, boolean held, long pauseMillis) {
+    CleanUp after(long millis) {
+      return new CleanUp(name, owner, untilNanos, held, millis);
+    }
+  }
 
   /** What a caller waits for. */
   static final class Result extends CompletableFuture<Optional<Lease>> {
@@ -305,6 +316,11 @@ public final class LeaseEngine {
     long startNanos = env.nanoTime();
     Pending pending = new Pending();
     if (options.waitTime().isZero()) {
+      // The only attempt must not be refused by a lease that this process has yet to release.
+      // Iterates over a copy, because a release that fails immediately joins the queue again.
+      if (!pausedCleanUps.isEmpty()) {
+        pausedCleanUps.stream().filter(c -> c.name().equals(name)).toList().forEach(this::resume);
+      }
       attempt(
           name,
           options,
@@ -423,7 +439,8 @@ public final class LeaseEngine {
   /** Completes the release that was part of an acquire; the reply is null after a failure. */
   private void settle(Release predecessor, @Nullable LeaseReply reply) {
     if (reply == null) {
-      cleanUp(predecessor.name(), predecessor.owner(), env.nanoTime() + predecessor.forNanos(), 0);
+      long untilNanos = env.nanoTime() + predecessor.forNanos();
+      cleanUp(new CleanUp(predecessor.name(), predecessor.owner(), untilNanos, true, 0));
       predecessor.then().accept(null);
     } else if (reply.handedOver()) {
       predecessor.then().accept(true);
@@ -515,7 +532,7 @@ public final class LeaseEngine {
         () -> store().release(name, owner),
         (released, error) -> {
           if (error != null) {
-            cleanUp(name, owner, untilNanos, CLEAN_UP_MILLIS);
+            cleanUp(new CleanUp(name, owner, untilNanos, true, CLEAN_UP_MILLIS));
           }
           then.accept(released);
         },
@@ -538,43 +555,60 @@ public final class LeaseEngine {
 
   /** Releases what an attempt may have left. */
   private void cleanUp(String name, String owner, long leaseMillis) {
-    cleanUp(name, owner, env.nanoTime() + (leaseMillis + gateway.patienceMillis()) * 1_000_000L, 0);
+    long untilNanos = env.nanoTime() + (leaseMillis + gateway.patienceMillis()) * 1_000_000L;
+    cleanUp(new CleanUp(name, owner, untilNanos, false, 0));
   }
 
-  private void cleanUp(String name, String owner, long untilNanos, long delayMillis) {
+  private void cleanUp(CleanUp task) {
     if (isClosed()) {
-      return;
-    }
-    if (env.nanoTime() - untilNanos >= 0) {
-      cleanedUp(name, owner, null);
-      return;
-    }
-    Runnable once =
-        () ->
-            gateway.<Boolean>call(
-                "RELEASE",
-                name,
-                () -> store().release(name, owner),
-                (released, error) -> {
-                  if (error == null) {
-                    cleanedUp(name, owner, released);
-                  } else {
-                    cleanUp(
-                        name,
-                        owner,
-                        untilNanos,
-                        Math.min(
-                            CLEAN_UP_MILLIS_MAX,
-                            Math.max(CLEAN_UP_MILLIS, delayMillis)
-                                + (long) (Math.max(CLEAN_UP_MILLIS, delayMillis) * randomUnit())));
-                  }
-                },
-                null);
-    if (delayMillis == 0) {
-      once.run();
+      if (task.held()) {
+        warnUnreleased(task.name());
+      }
+    } else if (env.nanoTime() - task.untilNanos() >= 0) {
+      if (task.held()) {
+        warnUnreleased(task.name());
+      }
+      cleanedUp(task.name(), task.owner(), null);
+    } else if (task.pauseMillis() == 0) {
+      sendCleanUp(task);
     } else {
-      schedule(once, delayMillis * 1_000_000L);
+      pausedCleanUps.add(task);
+      schedule(() -> resume(task), task.pauseMillis() * 1_000_000L);
     }
+  }
+
+  private void resume(CleanUp task) {
+    if (pausedCleanUps.remove(task)) {
+      if (isClosed()) {
+        cleanUp(task);
+      } else {
+        sendCleanUp(task);
+      }
+    }
+  }
+
+  private void sendCleanUp(CleanUp task) {
+    gateway.<Boolean>call(
+        "RELEASE",
+        task.name(),
+        () -> store().release(task.name(), task.owner()),
+        (released, error) -> {
+          if (error == null) {
+            cleanedUp(task.name(), task.owner(), released);
+          } else {
+            long millis = Math.max(CLEAN_UP_MILLIS, task.pauseMillis());
+            cleanUp(
+                task.after(Math.min(CLEAN_UP_MILLIS_MAX, millis + (long) (millis * randomUnit()))));
+          }
+        },
+        null);
+  }
+
+  static void warnUnreleased(String name) {
+    LOGGER.log(
+        System.Logger.Level.WARNING,
+        "Gave up releasing lease {0}: no answer from the store, which may keep it until it expires",
+        name);
   }
 
   /** Runs a task later, unless the engine is closed before. */
@@ -642,6 +676,7 @@ public final class LeaseEngine {
         .sorted(Comparator.comparingLong(HeldLease::fencingToken))
         .forEach(lease -> lease.lose(LeaseEvent.LossReason.CLOSED));
     delayed.forEach(DelayedRelease::onClose);
+    pausedCleanUps.forEach(this::resume);
     deadlines.expireAll();
     store().close();
     env.close();

@@ -13,8 +13,15 @@ import dev.paddock.LeaseOutcome;
 import dev.paddock.leases.LeaseFleet.Node;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Giving a lease back. */
 final class ReleaseTest {
@@ -93,6 +100,43 @@ final class ReleaseTest {
 
     assertThat(fleet.leaseKeys()).isEmpty();
     assertThat(a.events(LeaseEvent.CleanedUp.class)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 500", "0, 1010", "5, 1010", "0, 60000"})
+  void release_givenUpAtCloseOrExpiry_warnsOnce(int holdSeconds, int closeAfterMillis) {
+    Lease lease = a.acquire("abandoned", TEN_SECONDS);
+    List<String> warnings = new ArrayList<>();
+    Logger logger = Logger.getLogger("dev.paddock");
+    logger.setFilter(
+        logged -> {
+          String line = new SimpleFormatter().formatMessage(logged);
+          if (logged.getLevel().equals(Level.WARNING) && line.contains("abandoned")) {
+            warnings.add(line);
+          }
+          return true;
+        });
+    try {
+      fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+      var unused = lease.releaseAfter(Duration.ofSeconds(holdSeconds));
+      fleet.advance(Duration.ofMillis(closeAfterMillis));
+      a.lock.close();
+      fleet.advance(Duration.ofMinutes(1));
+    } finally {
+      logger.setFilter(null);
+    }
+
+    assertThat(warnings).singleElement().asString().contains("Gave up releasing");
+  }
+
+  @Test
+  void release_stillToBeRepeated_doesNotRefuseTheNextAcquire() {
+    Lease lease = a.acquire("job", TEN_SECONDS);
+    fleet.fate("LEASE_RELEASE", RequestFate.LOST_REQUEST);
+    assertThat(a.release(lease)).isEqualTo(LeaseOutcome.UNKNOWN);
+    fleet.allDelivered();
+
+    assertThat(a.tryAcquire("job", TEN_SECONDS)).isPresent();
   }
 
   @Test
