@@ -9,9 +9,11 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockException;
+import dev.paddock.StoreException;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
 import dev.paddock.spring.boot.internal.lock.LeasedScopes;
 import dev.paddock.spring.boot.internal.lock.LockNames;
+import dev.paddock.spring.boot.internal.lock.Outage;
 import dev.paddock.spring.boot.internal.lock.TimedLease;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,8 +37,9 @@ import org.apache.commons.logging.LogFactory;
  * }</pre>
  *
  * <p>Jobs can read their fencing token from {@link CurrentLease}. Durations are capped at 365 days.
- * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now. A
- * store failure throws {@link LockException}. Thread-safe; needs {@code shedlock-core}.
+ * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now.
+ * Calls wait up to 10 seconds for a failing store; locking and extending then throw {@link
+ * LockException}. Thread-safe; needs {@code shedlock-core}.
  */
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;
@@ -64,22 +67,37 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
 
   @Override
   public Optional<SimpleLock> lock(LockConfiguration configuration) {
-    Term term = Term.of(configuration);
+    Term first = Term.of(configuration);
+    Instant start = ClockProvider.now();
+    Outage outage = new Outage();
+    Term term = first;
+    while (true) {
+      try {
+        return tryLock(configuration, term);
+      } catch (PaddockException e) {
+        if (!(e instanceof StoreException)
+            || Thread.currentThread().isInterrupted()
+            || !outage.retry()) {
+          throw new LockException("Cannot acquire lock " + configuration.getName(), e);
+        }
+      }
+      // The job starts late, and must not lose its lock or its minimum hold early.
+      term = first.plus(Duration.between(start, ClockProvider.now()));
+    }
+  }
+
+  private Optional<SimpleLock> tryLock(LockConfiguration configuration, Term term) {
     LeaseOptions options =
         LeasedMethod.loggingLoss().portableLeaseTime(TimedLease.leaseTime(until(term.end())));
-    try {
-      return leases
-          .tryAcquire(LockNames.leaseName(prefix + configuration.getName()), options)
-          .map(
-              lease ->
-                  new Held(
-                      TimedLease.start(lease, until(term.end())),
-                      LeasedScopes.enter(lease)::exit,
-                      configuration,
-                      term));
-    } catch (PaddockException e) {
-      throw new LockException("Cannot acquire lock " + configuration.getName(), e);
-    }
+    return leases
+        .tryAcquire(LockNames.leaseName(prefix + configuration.getName()), options)
+        .map(
+            lease ->
+                new Held(
+                    TimedLease.start(lease, until(term.end())),
+                    LeasedScopes.enter(lease)::exit,
+                    configuration,
+                    term));
   }
 
   private static Duration until(Instant end) {
@@ -104,9 +122,13 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
       Instant now = ClockProvider.now();
       return new Term(now.plus(atLeast), now.plus(atMost));
     }
+
+    Term plus(Duration delay) {
+      return new Term(earliestEnd.plus(delay), end.plus(delay));
+    }
   }
 
-  private static final class Held extends AbstractSimpleLock {
+  private final class Held extends AbstractSimpleLock {
     private final TimedLease lease;
     private final Runnable exitScope;
     private final Term term;
@@ -121,13 +143,13 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     @Override
     protected void doUnlock() {
       exitScope.run();
-      lease.releaseAfter(until(term.earliestEnd())).join();
+      lease.release(leases, until(term.earliestEnd()));
     }
 
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration next) {
       Term nextTerm = Term.of(next);
-      return switch (lease.extend(until(nextTerm.end()))) {
+      return switch (Outage.extend(() -> lease.extend(until(nextTerm.end())))) {
         case EXTENDED -> Optional.of(new Held(lease, exitScope, next, nextTerm));
         case LOST -> {
           doUnlock();

@@ -44,7 +44,8 @@ import org.springframework.util.ClassUtils;
  * Integration 7 they implement {@code DistributedLock}, and one that is taken with a time to live
  * expires after it.
  *
- * <p>Each re-entry asks the store. After a lease is lost, re-entering throws {@link
+ * <p>Locking, renewing and unlocking wait up to 10 seconds for a failing store, even {@code
+ * tryLock()}. Each re-entry asks the store. After a lease is lost, re-entering throws {@link
  * CannotAcquireLockException}, as a store failure does, and the last {@code unlock} throws {@link
  * ConcurrentModificationException}. Unlocking from another thread throws {@link
  * IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
@@ -75,7 +76,9 @@ public final class PaddockLockRegistry
   }
 
   /**
-   * Creates a registry.
+   * Creates a registry. Unlike the {@code expireAfter} of {@code RedisLockRegistry}, the lease time
+   * does not limit how long a live thread keeps a lock, even a pool thread that never unlocks. For
+   * a lock that expires, use {@code DistributedLock.lock(ttl)} or {@code tryLock(waitTime, ttl)}.
    *
    * @param leases not closed by the registry
    * @param registryKey leases are named {@code registryKey:lockKey}
@@ -119,7 +122,7 @@ public final class PaddockLockRegistry
   public void expireUnusedOlderThan(long age) {}
 
   /**
-   * Extends the current thread's lock to the registry's lease time. Never shortens it.
+   * Like {@link #renewLock(Object, Duration)}, with the registry's lease time.
    *
    * @throws IllegalStateException if this thread does not hold the lock, or the store is down
    */
@@ -129,7 +132,8 @@ public final class PaddockLockRegistry
   }
 
   /**
-   * Extends the current thread's lock to a time to live. Never shortens it.
+   * Sets a new time to live for the current thread's lock, which may be shorter. A lock that is
+   * renewed automatically stays renewed.
    *
    * @throws IllegalStateException if this thread does not hold the lock, or the store is down
    */

@@ -283,6 +283,16 @@ final class LockRegistryContractIT {
   }
 
   @Test
+  void renewLock_toAShorterTime_endsTheLockThen() throws Exception {
+    DistributedLock lock = distributed("shortened");
+    lock.lock(HOUR);
+    assertThat(lock.tryLock(Duration.ZERO, Duration.ofMillis(1))).isTrue();
+    assertThat(canLock(there.obtain("shortened"), Duration.ofMillis(100))).isFalse();
+    renewable().renewLock("shortened", Duration.ofMillis(50));
+    assertThat(canLock(there.obtain("shortened"), Duration.ofSeconds(10))).isTrue();
+  }
+
+  @Test
   void registry_withoutDistributedLockOnTheClassPath_works() throws Exception {
     ClassLoader version6 =
         new OverridingClassLoader(getClass().getClassLoader()) {

@@ -12,6 +12,7 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
+import dev.paddock.StoreException;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Optional;
@@ -103,7 +104,7 @@ public class RegistryLock implements Lock {
       throw new InterruptedException();
     }
     Hold own = ownHold();
-    if (own != null && own.renew(ttl) != ExtensionOutcome.LOST) {
+    if (own != null && own.renew(ttl, false) != ExtensionOutcome.LOST) {
       own.count++;
       return true;
     }
@@ -142,6 +143,25 @@ public class RegistryLock implements Lock {
 
   private Optional<Lease> request(LeaseOptions options, long waitNanos, boolean interruptibly)
       throws InterruptedException {
+    Outage outage = new Outage();
+    long start = System.nanoTime();
+    while (true) {
+      try {
+        return requestOnce(
+            options, Math.max(0, waitNanos - (System.nanoTime() - start)), interruptibly);
+      } catch (CannotAcquireLockException e) {
+        if (!(e.getCause() instanceof StoreException) || !outage.retry()) {
+          throw e;
+        }
+      }
+      if (interruptibly && Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+    }
+  }
+
+  private Optional<Lease> requestOnce(LeaseOptions options, long waitNanos, boolean interruptibly)
+      throws InterruptedException {
     LeaseOptions waiting = options.waitTime(Duration.ofNanos(waitNanos));
     try {
       return interruptibly
@@ -168,7 +188,8 @@ public class RegistryLock implements Lock {
     if (hold == null) {
       throw new IllegalStateException("Cannot renew lock " + name + ": not held by this thread");
     }
-    ExtensionOutcome outcome = hold.renew(ttl == null ? null : checked(ttl));
+    ExtensionOutcome outcome =
+        Outage.extend(() -> hold.renew(ttl == null ? null : checked(ttl), true));
     if (outcome != ExtensionOutcome.EXTENDED) {
       throw new IllegalStateException(
           "Cannot renew lock "
@@ -236,8 +257,8 @@ public class RegistryLock implements Lock {
       checkOwner();
     }
 
-    /** Asks the store, and never shortens the lock. UNKNOWN means that it is valid by the clock. */
-    ExtensionOutcome renew(@Nullable Duration ttl) {
+    /** Asks the store. UNKNOWN means that the lock is valid by the clock. */
+    ExtensionOutcome renew(@Nullable Duration ttl, boolean mayShorten) {
       Duration time = ttl == null ? settings.options().leaseTime() : ttl;
       ExtensionOutcome outcome;
       if (timed == null) {
@@ -246,7 +267,7 @@ public class RegistryLock implements Lock {
                 .join();
       } else {
         Duration left = timed.remaining();
-        outcome = timed.extend(time.compareTo(left) > 0 ? time : left);
+        outcome = timed.extend(mayShorten || time.compareTo(left) > 0 ? time : left);
       }
       return lease.isValid() ? outcome : ExtensionOutcome.LOST;
     }
@@ -279,7 +300,9 @@ public class RegistryLock implements Lock {
     }
 
     LeaseOutcome release() {
-      return timed == null ? lease.release() : timed.releaseAfter(Duration.ZERO).join();
+      return timed == null
+          ? Outage.awaitRelease(settings.leases(), lease, Duration.ZERO, lease.releaseAsync())
+          : timed.release(settings.leases(), Duration.ZERO);
     }
   }
 }

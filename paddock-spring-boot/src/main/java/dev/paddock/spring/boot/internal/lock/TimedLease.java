@@ -6,9 +6,9 @@ package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -68,14 +68,15 @@ public final class TimedLease {
   }
 
   /** Releases the lease, but keeps others out for the delay. */
-  public CompletableFuture<LeaseOutcome> releaseAfter(Duration delay) {
+  public LeaseOutcome release(LeaseLock leases, Duration delay) {
     boolean expired;
     synchronized (this) {
       expired = remaining().isZero();
       over = true;
       cancelTimer();
     }
-    return lease.releaseAfter(delay).thenApply(outcome -> expired ? LeaseOutcome.EXPIRED : outcome);
+    LeaseOutcome outcome = Outage.awaitRelease(leases, lease, delay, lease.releaseAfter(delay));
+    return expired ? LeaseOutcome.EXPIRED : outcome;
   }
 
   private synchronized boolean endAt(long nanos) {
