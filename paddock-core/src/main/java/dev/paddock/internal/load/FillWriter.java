@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
@@ -57,8 +58,10 @@ final class FillWriter {
       @Nullable MarkerSnapshot markers,
       boolean owned,
       Consumer<@Nullable FillOutcome> then) {
+    // Other clients delete an adopted key without revoking its lease. A retry would undo that.
+    int retries = cache.config().keyFormat() instanceof RawValues ? 0 : FILL_RETRIES;
     if (markers == null) {
-      fill(request, owned, then, FILL_RETRIES);
+      fill(request, owned, then, retries);
       return;
     }
     long ttl = request.ttlMillis();
@@ -70,7 +73,7 @@ final class FillWriter {
                 new FillRequest(request.key(), request.owner(), entry, ttl),
                 owned,
                 then,
-                FILL_RETRIES));
+                retries));
   }
 
   private void fill(
