@@ -8,6 +8,7 @@ import static dev.paddock.spring.boot.Instance.ADOPTED;
 import static dev.paddock.spring.boot.Instance.assertHerdLoadsOnce;
 import static dev.paddock.spring.boot.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.Library.Shape;
@@ -125,6 +126,17 @@ final class AdoptedLifecycleIT {
           .contains("orders-255", "(other)")
           .doesNotContain("orders-256", "orders-399");
       assertHerdLoadsOnce(Shape.PLAIN, app);
+    }
+  }
+
+  @Test
+  void evictionOnAStoppedFactory_blamesNoAcl(CapturedOutput log) {
+    try (Instance app = new Instance(redis.port(), ADOPTED)) {
+      ((Lifecycle) app.context.getBean(RedisConnectionFactory.class)).stop();
+
+      assertThatIllegalStateException().isThrownBy(() -> app.cache("books").evictIfPresent("1"));
+
+      assertThat(log).contains("will be replayed").doesNotContain("ACL");
     }
   }
 

@@ -144,6 +144,41 @@ final class AdoptedWritesIT {
     assertThat(app.library.find("evicted", () -> "new")).isEqualTo("new");
   }
 
+  @ParameterizedTest
+  @CsvSource({"lettuce, false", "lettuce, true", "jedis, false", "jedis, true"})
+  void transactionThatLoadsAKeyTwice_cachesItsLastValue(String client, boolean evicts) {
+    Instance app = start(CLIENT + client);
+    app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
+
+    Instance.TRANSACTION.executeWithoutResult(
+        status -> {
+          for (String key : List.of("kept", "evicted")) {
+            app.library.find(key, () -> "first");
+            if (evicts) {
+              app.cache("books").evictIfPresent(key);
+            }
+            app.library.find(key, () -> "second");
+            app.library.find(key, () -> "last");
+          }
+          later(() -> app.cache("books").evictIfPresent("evicted")).join();
+        });
+
+    assertThat(app.library.find("kept", () -> "new")).isEqualTo("last");
+    assertThat(app.library.find("evicted", () -> "new")).isEqualTo("new");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SYNC", "SYNC_FUTURE", "SYNC_MONO"})
+  void syncMethod_returnsOnlyWhenItsValueIsStored(Library.Shape shape) {
+    Library library = start().library;
+
+    for (int id = 0; id < 50; id++) {
+      shape.read(library, String.valueOf(id), () -> "Tides");
+
+      assertThat(redis.console().command("EXISTS", "books::" + id)).isEqualTo(1L);
+    }
+  }
+
   @Test
   void putAfterALongClear_isReadableAndSurvives_andNoClearedValueIsRead() {
     Instance app = start();

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.adopt;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.FillTimeoutException;
@@ -41,6 +40,10 @@ public final class AdoptedEntry implements ProtectedEntry {
   private final AdoptedRead read;
   private final byte @Nullable [] unreadable;
   private final Object id;
+
+  /** Whether the caller waits for no write. A {@code sync} method always waits for its fill. */
+  private final boolean background;
+
   private final @Nullable Cache springCache;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
   private final Consumer<RuntimeException> putErrors;
@@ -50,12 +53,14 @@ public final class AdoptedEntry implements ProtectedEntry {
 
   public AdoptedEntry(
       WriterRead.Reply miss,
+      boolean sync,
       @Nullable Cache springCache,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder,
       Consumer<RuntimeException> putErrors) {
     this.read = miss.read();
     this.unreadable = miss.value();
     this.id = read.id();
+    this.background = !sync && read.writer().isBackground();
     this.springCache = springCache;
     this.decoder = decoder;
     this.putErrors = putErrors;
@@ -98,14 +103,14 @@ public final class AdoptedEntry implements ProtectedEntry {
     boolean timedOut;
     try (CallerThread thread = read.writer().route().onCaller()) {
       answer = claim(true, patience).answer();
-      thread.sendUntil(() -> read.writer().isBackground() || answer.isDone());
+      thread.sendUntil(() -> background || answer.isDone());
       timedOut = thread.outage() != null;
     }
     Permits.await(answer);
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
       return answer(answer, patience);
     }
-    AdoptedLoad mine = new AdoptedLoad(read, grant, true, timedOut);
+    AdoptedLoad mine = new AdoptedLoad(read, grant, background, true, timedOut);
     load = mine;
     Throwable failure = null;
     try {
@@ -156,7 +161,7 @@ public final class AdoptedEntry implements ProtectedEntry {
 
   private CompletableFuture<@Nullable Object> load(
       Grant grant, Supplier<CompletableFuture<@Nullable Object>> loader) {
-    AdoptedLoad mine = new AdoptedLoad(read, grant, false, false);
+    AdoptedLoad mine = new AdoptedLoad(read, grant, background, false, false);
     load = mine;
     CompletableFuture<@Nullable Object> loaded = Workers.start(loader);
     return loaded
@@ -220,12 +225,17 @@ public final class AdoptedEntry implements ProtectedEntry {
 
   @Override
   public void store(Runnable put) {
-    requireNonNull(load).capture(put);
+    AdoptedLoad granted = load;
+    if (granted == null) {
+      AdoptedLoad.replaceValue(read, put);
+    } else {
+      granted.capture(put);
+    }
   }
 
   @Override
   public boolean isHeldByThisThread() {
-    return AdoptedLoad.isExpected(read);
+    return AdoptedLoad.isStillOpen(read);
   }
 
   @Override

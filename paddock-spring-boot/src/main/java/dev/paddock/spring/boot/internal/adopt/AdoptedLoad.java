@@ -42,6 +42,7 @@ final class AdoptedLoad {
   private final AdoptedRead read;
   private final WriterBinding writer;
   private final Grant grant;
+  private final boolean background;
 
   /** Whether the thread that writes the value can wait for the fill. */
   private final boolean blocking;
@@ -57,10 +58,15 @@ final class AdoptedLoad {
   private boolean deferred;
   private boolean committing;
 
-  AdoptedLoad(AdoptedRead read, Grant grant, boolean blocking, boolean timedOut) {
+  /** How many of the transaction's puts of the key come before the one that is the fill. */
+  private int outdatedPuts;
+
+  AdoptedLoad(
+      AdoptedRead read, Grant grant, boolean background, boolean blocking, boolean timedOut) {
     this.read = read;
     this.writer = read.writer();
     this.grant = grant;
+    this.background = background;
     this.blocking = blocking;
     this.timedOut = timedOut;
   }
@@ -81,21 +87,41 @@ final class AdoptedLoad {
             .toList();
   }
 
-  static boolean isExpected(AdoptedRead key) {
+  private static @Nullable AdoptedLoad expected(AdoptedRead key) {
     Map<Object, AdoptedLoad> expected = EXPECTED.get();
-    return expected != null && expected.containsKey(key.id());
+    return expected == null ? null : expected.get(key.id());
   }
 
-  /** Returns true if the write ends a load and has been dealt with. */
+  /** Whether this thread's transaction has loaded the key. Ends a load that has been fenced. */
+  static boolean isStillOpen(AdoptedRead key) {
+    AdoptedLoad load = expected(key);
+    boolean open = load != null && load.grant.isStorable();
+    if (load != null && !open) {
+      load.grant.skip(null);
+    }
+    return open;
+  }
+
+  /** Runs a put whose value takes the place of the one that the transaction loaded earlier. */
+  static void replaceValue(AdoptedRead key, Runnable put) {
+    AdoptedLoad load = expected(key);
+    if (load != null) {
+      load.outdatedPuts++;
+      put.run();
+    }
+  }
+
+  /** Returns true if the write belongs to a load and has been dealt with. */
   static boolean fills(AdoptedRead key, byte[] value, @Nullable Duration ttl) {
-    Map<Object, AdoptedLoad> expected = EXPECTED.get();
-    AdoptedLoad load =
-        expected == null || WriteIntent.current() == WriteIntent.UPDATE
-            ? null
-            : expected.remove(key.id());
+    AdoptedLoad load = WriteIntent.current() == WriteIntent.UPDATE ? null : expected(key);
     if (load == null) {
       return false;
     }
+    if (load.outdatedPuts > 0) {
+      load.outdatedPuts--;
+      return true;
+    }
+    load.forget();
     if (load.writer.isDirect()) {
       load.fill(value, ttl);
     } else {
@@ -106,21 +132,30 @@ final class AdoptedLoad {
 
   /** Runs the application's put. */
   void capture(Runnable put) {
-    if (EXPECTED.get() == null) {
-      EXPECTED.set(new HashMap<>());
-    }
-    requireNonNull(EXPECTED.get()).put(read.id(), this);
+    AdoptedLoad fenced = expected(read);
+    expect();
     try {
       put.run();
-      deferred = isExpected(read) && TransactionSynchronizationManager.isSynchronizationActive();
+      deferred =
+          expected(read) != null && TransactionSynchronizationManager.isSynchronizationActive();
     } finally {
-      if (!deferred) {
+      if (!deferred && fenced != null) {
+        fenced.expect();
+      } else if (!deferred) {
         forget();
       }
     }
     if (deferred) {
+      outdatedPuts = fenced == null ? 0 : fenced.outdatedPuts + 1;
       awaitCommit();
     }
+  }
+
+  private void expect() {
+    if (EXPECTED.get() == null) {
+      EXPECTED.set(new HashMap<>());
+    }
+    requireNonNull(EXPECTED.get()).put(read.id(), this);
   }
 
   private void forget() {
@@ -149,7 +184,7 @@ final class AdoptedLoad {
   }
 
   private void fill(byte[] value, @Nullable Duration ttl) {
-    boolean waits = blocking && !writer.isBackground();
+    boolean waits = blocking && !background;
     CompletableFuture<Fill> filled;
     RuntimeException outage;
     try (CallerThread thread = writer.route().onCaller()) {
@@ -166,11 +201,11 @@ final class AdoptedLoad {
       return;
     }
     CompletableFuture<?> done =
-        writer.isBackground()
+        background
             ? filled.thenAccept(fill -> afterFill(fill, value, ttl))
             : filled.thenAcceptAsync(
                 fill -> afterFill(fill, value, ttl), read.cache().coordinator().executor());
-    written = writer.isBackground() ? written : done;
+    written = background ? written : done;
   }
 
   /**
@@ -178,9 +213,9 @@ final class AdoptedLoad {
    * errors, as it would without Paddock. In the background there are no errors to report.
    */
   private void afterFill(Fill fill, byte[] value, @Nullable Duration ttl) {
-    boolean unstored = fill == Fill.UNPROTECTED || (fill == Fill.FAILED && !writer.isBackground());
+    boolean unstored = fill == Fill.UNPROTECTED || (fill == Fill.FAILED && !background);
     if (unstored && !timedOut) {
-      writer.target().put(read.cache().name(), read.key(), value, ttl);
+      read.put(value, ttl, background);
     } else if (!unstored && fill != Fill.FAILED) {
       writer.statistics().incPuts(read.cache().name());
     }

@@ -88,6 +88,16 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     return writer.uncounted().get(cache.name(), key);
   }
 
+  /** Stores a loaded value without a lease. A background writer waits only in its {@code get}. */
+  void put(byte[] value, @Nullable Duration ttl, boolean background) {
+    if (background || !writer.isBackground()) {
+      writer.target().put(cache.name(), key, value, ttl);
+    } else {
+      writer.uncounted().get(cache.name(), key, () -> value, ttl, false);
+      writer.statistics().incPuts(cache.name());
+    }
+  }
+
   CompletableFuture<?> retrieve(MethodInvocation call) {
     WriterRead read = observer();
     byte[] replayed = read == null ? null : read.onRead(key);
@@ -144,6 +154,7 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     AdoptedEntry entry =
         new AdoptedEntry(
             new WriterRead.Reply(this, unreadable, trusted),
+            true,
             null,
             SimpleValueWrapper::new,
             error -> {
@@ -158,7 +169,7 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
             value -> {
               byte[] bytes = (byte[]) requireNonNull(value);
               if (!AdoptedLoad.fills(this, bytes, ttl)) {
-                writer.target().put(cache.name(), key, bytes, ttl);
+                put(bytes, ttl, false);
               }
             });
     try {

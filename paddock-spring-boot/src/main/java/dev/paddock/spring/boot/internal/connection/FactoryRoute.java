@@ -87,7 +87,8 @@ public final class FactoryRoute {
   public static boolean isOutage(Throwable failure) {
     Throwable cause = Workers.unwrap(failure);
     return cause instanceof QueryTimeoutException
-        || cause instanceof DataAccessResourceFailureException;
+        || cause instanceof DataAccessResourceFailureException
+        || cause instanceof IllegalStateException; // The factory is stopped.
   }
 
   /** A caller that is inside a command is left to its client's timeout. */

@@ -46,6 +46,7 @@ final class FactorySubscriptions {
   private static final Log log = Logs.of(FactorySubscriptions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LINGER = Duration.ofSeconds(5);
+  private static final Duration RELEASE_WAIT = Duration.ofSeconds(1);
   private static final int SMALLEST_POOL = 3;
 
   private final RedisConnectionFactory factory;
@@ -57,6 +58,7 @@ final class FactorySubscriptions {
   private final AtomicBoolean checking = new AtomicBoolean();
   private volatile boolean closed;
   private volatile boolean paused;
+  private volatile CompletableFuture<Boolean> nextUpdate = new CompletableFuture<>();
 
   /** Confined to the control thread. */
   private @Nullable Session session;
@@ -104,19 +106,33 @@ final class FactorySubscriptions {
 
   void close() {
     closed = true;
-    changed();
+    awaitUpdate();
     control.shutdown();
-    readers.shutdown();
+    // A subscription that is still waiting for its confirmation will never get one.
+    readers.shutdownNow();
   }
 
   /** Gives the connection back while the application is stopped. Waiters poll meanwhile. */
   void setPaused(boolean on) {
     paused = on;
+    awaitUpdate();
+  }
+
+  /** A command that is still in flight when the client shuts down would never end. */
+  private void awaitUpdate() {
+    CompletableFuture<Boolean> updated = new CompletableFuture<>();
+    nextUpdate = updated;
     changed();
+    Workers.awaitQuietly(updated, control.isShutdown() ? Duration.ZERO : RELEASE_WAIT);
   }
 
   private void changed() {
-    control.execute(this::update);
+    control.execute(
+        () -> {
+          CompletableFuture<Boolean> updated = nextUpdate;
+          update();
+          updated.complete(true);
+        });
   }
 
   private void update() {

@@ -196,6 +196,7 @@ public final class CachedCall implements CacheOperationInvoker {
     AdoptedEntry entry =
         new AdoptedEntry(
             miss,
+            read.operation.isSync(),
             read.cache,
             bytes ->
                 context()

@@ -44,7 +44,7 @@ public interface ProtectedEntry {
   CompletableFuture<@Nullable Object> retrieve(
       Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience);
 
-  /** Called by the loader with Spring's put for the value that it is about to return. */
+  /** Runs Spring's put for a value that was loaded under this entry's lease, or this thread's. */
   void store(Runnable put);
 
   /** Whether this thread holds the key's lease from an earlier call in its transaction. */

@@ -103,7 +103,14 @@ public final class SharedLoad {
     if (outer != null) {
       return offer(outer, method.get());
     }
-    while (attempts < ATTEMPTS && !entry.isHeldByThisThread()) {
+    if (entry.isHeldByThisThread()) {
+      Object value = getUncached(method);
+      if (cacheable.test(value)) {
+        entry.store(() -> put.accept(value));
+      }
+      return value;
+    }
+    while (attempts < ATTEMPTS) {
       try {
         return entry.get(() -> run(method), patience());
       } catch (RuntimeException e) {
