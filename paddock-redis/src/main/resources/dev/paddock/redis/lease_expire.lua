@@ -13,6 +13,10 @@ end
 local shortens = read('PTTL', L) > number(ARGV[2])
 write('PEXPIRE', L, ARGV[2])
 if shortens and held.awaited then
-  redis.pcall(ARGV[3] == 'S' and 'SPUBLISH' or 'PUBLISH', L, held.line)
+  if ARGV[3] == 'S' then
+    redis.pcall('SPUBLISH', L, held.line)
+  else
+    redis.pcall('PUBLISH', L, held.line)
+  end
 end
 return {'RELEASED', now_digits(), held.token}
