@@ -14,6 +14,7 @@ import dev.paddock.PaddockClosedException;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -214,6 +215,19 @@ final class ClaimTest {
 
     assertThat(a.fill(first, "first")).isEqualTo(Fill.REFUSED);
     assertThat(fleet.redis.text("GET", "k")).isEqualTo("second");
+  }
+
+  @Test
+  void fill_thatFailed_isNotStoredLater() {
+    AdoptedNode a = node("a");
+    Grant grant = a.grant("k");
+    fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
+
+    assertThat(a.fill(grant, "old")).isEqualTo(Fill.FAILED);
+    fleet.redis.setInterceptor(request -> RequestFate.DELIVERED);
+    fleet.advance(Duration.ofSeconds(5));
+
+    assertThat(fleet.redis.command("EXISTS", "k")).isEqualTo(0L);
   }
 
   @Test
