@@ -70,10 +70,7 @@ final class FillWriter {
         ttl,
         entry ->
             fill(
-                new FillRequest(request.key(), request.owner(), entry, ttl),
-                owned,
-                then,
-                retries));
+                new FillRequest(request.key(), request.owner(), entry, ttl), owned, then, retries));
   }
 
   private void fill(
