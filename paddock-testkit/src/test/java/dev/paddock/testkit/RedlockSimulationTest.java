@@ -34,7 +34,7 @@ final class RedlockSimulationTest {
   private static final int WORLDS = Integer.getInteger("paddock.redlock.worlds", 60);
   private static final Duration LONGEST = Duration.ofSeconds(2);
   private static final String NAME = "job";
-  private static final int FIXED = 6;
+  private static final int FIXED = 12;
   private static final int ROUNDS = 40;
 
   @Test
