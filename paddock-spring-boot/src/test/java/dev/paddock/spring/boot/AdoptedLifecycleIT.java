@@ -136,7 +136,8 @@ final class AdoptedLifecycleIT {
 
       assertThatIllegalStateException().isThrownBy(() -> app.cache("books").evictIfPresent("1"));
 
-      assertThat(log).contains("will be replayed").doesNotContain("ACL");
+      eventually(() -> log.getAll().contains("will be replayed"));
+      assertThat(log).doesNotContain("ACL");
     }
   }
 
