@@ -27,6 +27,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.core.OverridingClassLoader;
@@ -40,6 +41,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 /** The clauses of {@link Lock} and of Spring Integration's registry interfaces. */
 // Locks that a test leaves behind must not stay in the CurrentLease of a shared thread.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class LockRegistryContractIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final Duration HOUR = Duration.ofHours(1);

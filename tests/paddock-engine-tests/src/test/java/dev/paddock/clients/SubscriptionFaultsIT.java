@@ -16,9 +16,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A server or proxy that refuses subscriptions, or closes the connection on them. */
+@Tag("ci")
 final class SubscriptionFaultsIT extends ClientSuite {
   private static final String OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
