@@ -19,7 +19,9 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -130,14 +132,20 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  void evictionOnAStoppedFactory_blamesNoAcl(CapturedOutput log) {
+  void evictionOnAStoppedFactory_blamesNoAcl() {
+    // A SpringApplication that has closed leaves java.util.logging without a handler.
+    Logger logger = Logger.getLogger("dev.paddock");
+    List<String> messages = new CopyOnWriteArrayList<>();
+    logger.setFilter(record -> messages.add(record.getMessage()));
     try (Instance app = new Instance(redis.port(), ADOPTED)) {
       ((Lifecycle) app.context.getBean(RedisConnectionFactory.class)).stop();
 
       assertThatIllegalStateException().isThrownBy(() -> app.cache("books").evictIfPresent("1"));
 
-      eventually(() -> log.getAll().contains("will be replayed"));
-      assertThat(log).doesNotContain("ACL");
+      eventually(() -> messages.toString().contains("will be replayed"));
+      assertThat(messages).noneMatch(message -> message.contains("ACL"));
+    } finally {
+      logger.setFilter(null);
     }
   }
 
