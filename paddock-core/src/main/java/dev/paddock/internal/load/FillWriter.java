@@ -58,10 +58,8 @@ final class FillWriter {
       @Nullable MarkerSnapshot markers,
       boolean owned,
       Consumer<@Nullable FillOutcome> then) {
-    // Other clients delete an adopted key without revoking its lease. A retry would undo that.
-    int retries = cache.config().keyFormat() instanceof RawValues ? 0 : FILL_RETRIES;
     if (markers == null) {
-      fill(request, owned, then, retries);
+      fill(request, owned, then, FILL_RETRIES);
       return;
     }
     long ttl = request.ttlMillis();
@@ -70,33 +68,52 @@ final class FillWriter {
         ttl,
         entry ->
             fill(
-                new FillRequest(request.key(), request.owner(), entry, ttl), owned, then, retries));
+                new FillRequest(request.key(), request.owner(), entry, ttl),
+                owned,
+                then,
+                FILL_RETRIES));
   }
 
   private void fill(
       FillRequest request, boolean owned, Consumer<@Nullable FillOutcome> then, int retries) {
     StoreKey key = request.key();
+    // Other clients delete an adopted key without revoking its lease. A retry would undo that.
+    boolean adopted = cache.config().keyFormat() instanceof RawValues;
     gateway.ask(
         cache.config().name(),
         "FILL",
         key,
         () -> gateway.store().fill(request),
         (outcome, error) -> {
-          if (outcome == null && retries > 0 && !engine.isClosed()) {
-            engine.schedule(
-                () -> fill(request, owned, ignored -> {}, retries - 1),
-                gateway.timeoutMillis() * 1_000_000L / (1L << retries));
+          if (outcome == null && retries > 0 && !adopted && !engine.isClosed()) {
+            retryLater(() -> fill(request, owned, ignored -> {}, retries - 1), retries);
           } else {
             cache.events().fillEnded(key, outcome);
             if (isProof(outcome)) {
               cache.local().replaced(key);
             } else if (owned) {
-              release(key, request.owner(), 0);
+              abandon(request, outcome == null ? retries : 0);
             }
           }
           then.accept(outcome);
         },
         null);
+  }
+
+  /** Spends the retries that a fill has left on its release, so that nobody waits for the lease. */
+  private void abandon(FillRequest request, int retries) {
+    var unused =
+        release(request.key(), request.owner(), 0)
+            .thenAccept(
+                released -> {
+                  if (!released && retries > 0 && !engine.isClosed()) {
+                    retryLater(() -> abandon(request, retries - 1), retries);
+                  }
+                });
+  }
+
+  private void retryLater(Runnable retry, int retries) {
+    engine.schedule(retry, gateway.timeoutMillis() * 1_000_000L / (1L << retries));
   }
 
   /** Releases a lease; completes with true if the owner still had it. Never fails. */

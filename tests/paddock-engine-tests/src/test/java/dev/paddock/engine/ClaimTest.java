@@ -228,6 +228,7 @@ final class ClaimTest {
     fleet.advance(Duration.ofSeconds(5));
 
     assertThat(fleet.redis.command("EXISTS", "k")).isEqualTo(0L);
+    assertThat(node("b").claim("k").waiting()).as("the lease is free").isNotDone();
   }
 
   @Test
