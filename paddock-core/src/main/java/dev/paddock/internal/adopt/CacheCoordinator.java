@@ -10,6 +10,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CallOptions;
 import dev.paddock.Otherwise;
+import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.RawValues;
@@ -17,6 +18,7 @@ import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.ClaimCall;
 import dev.paddock.internal.load.FlightTable;
+import dev.paddock.internal.store.ClientCircuit;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
@@ -68,6 +70,17 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
+  public Claim claimInProcess(byte[] key, boolean blocking) {
+    ClaimCall<K, V> call = call(key, options, blocking);
+    call.storeFailed = true;
+    call.inProcess = true;
+    if (admit(call)) {
+      flights.enter(List.of(call), false);
+    }
+    return call;
+  }
+
+  @Override
   public Claim acquirePermit(boolean blocking) {
     ClaimCall<K, V> call = call(UNCACHED, options.otherwise(Otherwise.fail()), blocking);
     if (!enabled.getAsBoolean()) {
@@ -101,6 +114,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     } else {
       cache.events().miss(storeKey(key));
     }
+  }
+
+  @Override
+  public Circuit circuit(byte[] key, int shard) {
+    return new ClientCircuit(cache.engine(), cache.config().name(), () -> storeKey(key), shard);
   }
 
   @Override

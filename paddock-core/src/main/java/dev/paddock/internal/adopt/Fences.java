@@ -61,7 +61,21 @@ final class Fences {
     return own == null ? running.get(key) : own.get();
   }
 
+  /**
+   * Keeps later callers from sharing the loads that run without the store. Only a new change does
+   * that: its retries go on throughout an outage, and say nothing new about the source.
+   */
+  void detachInProcess(KeyRange changed) {
+    if (changed.isPattern()) {
+      Predicate<KeyRange> matcher = changed.matcher();
+      flights.inProcessKeys().removeIf(key -> matcher.test(range(key)));
+    } else {
+      flights.inProcessKeys().remove(ledger.shown(changed));
+    }
+  }
+
   Attempt fence(Change change) {
+    detachInProcess(change.range());
     if (!change.range().isPattern()) {
       return ledger.locked(() -> registerFence(change)).get();
     }

@@ -57,6 +57,7 @@ final class OrderedWrites implements Writes {
 
   @Override
   public Write begin(Change change) {
+    fences.detachInProcess(change.range());
     return change.range().isPattern() ? new CallersClear(change) : new CallersWrite(change);
   }
 
@@ -129,11 +130,13 @@ final class OrderedWrites implements Writes {
 
   @Override
   public void put(Change change, Supplier<CompletionStage<?>> send) {
+    fences.detachInProcess(change.range());
     start(ledger.add(change.range(), change.deleter(), true, true), change, send);
   }
 
   @Override
   public void evict(Change change) {
+    fences.detachInProcess(change.range());
     if (!change.range().isPattern()) {
       startEviction(ledger.add(change.range(), change.deleter(), false, true), change.own());
       return;

@@ -34,11 +34,25 @@ public interface Coordinator {
   Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, @Nullable Duration maxWait);
 
+  /**
+   * Claims a key that the caller could not read. It shares a load with the other such claims of
+   * this process, and sends nothing to the store. Its fill is at best {@link
+   * Grant.Fill#UNPROTECTED}.
+   */
+  Claim claimInProcess(byte[] key, boolean blocking);
+
   /** Queues for the load limit, for a load that is neither shared nor stored. */
   Claim acquirePermit(boolean blocking);
 
   /** Reports one of the application's own reads to listeners and meters. */
   void onRead(byte[] key, boolean hit);
+
+  /**
+   * Returns the circuit breaker for one of the application's own reads.
+   *
+   * @param shard the same for keys that are certainly on the same server
+   */
+  Circuit circuit(byte[] key, int shard);
 
   Writes writes();
 

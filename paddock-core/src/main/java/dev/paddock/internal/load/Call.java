@@ -46,6 +46,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** The store has failed this call: it does not ask it again. */
   public boolean storeFailed;
 
+  /** Shares loads only with calls of its kind, so that it never waits for the store. */
+  public boolean inProcess;
+
   /** Made by a loader, on the thread where that runs. */
   public final boolean nested = LoadStack.isLoading();
 

@@ -1076,6 +1076,7 @@ public final class Flight<K, V> {
     for (Call<K, V> call : callers.late()) {
       boolean shares =
           (proven && call.beforeFill)
+              || call.inProcess
               || (localOnly && call.storeFailed && load.isCurrent())
               || isPrivate(load);
       (shares ? served : again).add(call);

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,6 +43,9 @@ public final class FlightTable<K, V> {
       new LoadGate(MAX_LOADER_THREADS, LoadGate.NO_LIMIT)
           .room(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
   private final Map<StoreKey, Flight<K, V>> joinable = new ConcurrentHashMap<>();
+
+  /** The flights that only {@link Call#inProcess} calls join. */
+  private final Map<StoreKey, Flight<K, V>> inProcess = new ConcurrentHashMap<>();
 
   /** Ordered, so that closing is deterministic. */
   private final Map<Long, Flight<K, V>> all = new ConcurrentSkipListMap<>();
@@ -74,13 +78,14 @@ public final class FlightTable<K, V> {
    */
   public void enter(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
-    Flight<K, V> running = joinable.get(key);
+    Map<StoreKey, Flight<K, V>> flights = calls.get(0).inProcess ? inProcess : joinable;
+    Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight = newFlight(key, Flight.Mode.SHARED, null);
       if (missing) {
         flight.knowMiss();
       }
-      running = joinable.putIfAbsent(key, flight);
+      running = flights.putIfAbsent(key, flight);
       if (running == null) {
         begin(flight, calls, null);
         return;
@@ -252,8 +257,13 @@ public final class FlightTable<K, V> {
     }
   }
 
+  /** A live view of the keys whose in-process loads can be joined. Removing a key ends that. */
+  public Set<StoreKey> inProcessKeys() {
+    return inProcess.keySet();
+  }
+
   boolean isJoinable(StoreKey key, Flight<K, V> flight) {
-    return joinable.get(key) == flight;
+    return joinable.get(key) == flight || inProcess.get(key) == flight;
   }
 
   /** Detaches every key that has a flight and passes the test. */
@@ -263,6 +273,7 @@ public final class FlightTable<K, V> {
 
   void remove(StoreKey key, Flight<K, V> flight) {
     joinable.remove(key, flight);
+    inProcess.remove(key, flight);
   }
 
   void forget(Flight<K, V> flight) {

@@ -10,11 +10,16 @@ import dev.paddock.internal.Events;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps callers from waiting for a store that does not answer: after a few commands in a row
@@ -27,6 +32,15 @@ final class Breaker {
 
   /** Between two tries of its own; each is drawn between half of it and one and a half. */
   static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  /** Probes of the application's client each take a thread and perhaps a pooled connection. */
+  private static final int MAX_CLIENT_PROBES = 3;
+
+  private static final int MAX_OPEN_CLIENT_SHARDS = 32;
+  private static final long MIN_CLIENT_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** A shard as the application's own client reaches it, which is judged apart from the store's. */
+  record ClientShard(int number) {}
 
   private final Environment env;
   private final Events<CacheEvent> events;
@@ -49,6 +63,7 @@ final class Breaker {
   private static final class Shard {
     final AtomicInteger unanswered = new AtomicInteger();
     final AtomicBoolean open = new AtomicBoolean();
+    volatile @Nullable Throwable clientTimeout;
   }
 
   /** Whether nobody should wait for the shard of a key now. */
@@ -72,7 +87,7 @@ final class Breaker {
     }
   }
 
-  private void close(Object id, String cache, StoreKey key) {
+  void close(Object id, String cache, StoreKey key) {
     Shard shard = troubled.remove(id);
     if (shard != null && shard.open.compareAndSet(true, false)) {
       tell(cache, key, false);
@@ -86,6 +101,85 @@ final class Breaker {
     if (shard.unanswered.incrementAndGet() >= UNANSWERED && shard.open.compareAndSet(false, true)) {
       tell(cache, key, true);
       scheduleProbe(id, shard, cache, key);
+    }
+  }
+
+  boolean isTroubled(ClientShard id) {
+    return troubled.containsKey(id);
+  }
+
+  @Nullable Throwable openedBy(ClientShard id) {
+    Shard shard = troubled.get(id);
+    return shard != null && shard.open.get() ? shard.clientTimeout : null;
+  }
+
+  /** A read of the application's own client has timed out after so many nanoseconds. */
+  void clientTimedOut(
+      ClientShard id,
+      String cache,
+      StoreKey key,
+      Throwable failure,
+      long nanos,
+      Supplier<CompletableFuture<Boolean>> probe) {
+    Shard shard = troubled.computeIfAbsent(id, unknown -> new Shard());
+    shard.clientTimeout = failure;
+    if (shard.unanswered.incrementAndGet() >= UNANSWERED
+        && openShards() < MAX_OPEN_CLIENT_SHARDS
+        && shard.open.compareAndSet(false, true)) {
+      tell(cache, key, true);
+      long interval = Math.max(MIN_CLIENT_PROBE_NANOS, nanos / (MAX_CLIENT_PROBES - 1));
+      new ClientProbes(
+              () -> !stopped && troubled.get(id) == shard,
+              probe,
+              interval,
+              () -> close(id, cache, key))
+          .next();
+    }
+  }
+
+  /**
+   * An open breaker fails the application's reads, so it must close the moment the store is back.
+   * These probes therefore overlap: one is always waiting for its reply.
+   */
+  private final class ClientProbes {
+    private final BooleanSupplier needed;
+    private final Supplier<CompletableFuture<Boolean>> probe;
+    private final long intervalNanos;
+    private final Runnable close;
+    private final Semaphore free = new Semaphore(MAX_CLIENT_PROBES);
+
+    ClientProbes(
+        BooleanSupplier needed,
+        Supplier<CompletableFuture<Boolean>> probe,
+        long intervalNanos,
+        Runnable close) {
+      this.needed = needed;
+      this.probe = probe;
+      this.intervalNanos = intervalNanos;
+      this.close = close;
+    }
+
+    void next() {
+      if (!needed.getAsBoolean()) {
+        return;
+      }
+      try {
+        if (free.tryAcquire()) {
+          var unused =
+              CompletableFuture.completedFuture(probe)
+                  .thenComposeAsync(Supplier::get, env.executor())
+                  .whenComplete(
+                      (answered, error) -> {
+                        free.release();
+                        if (!Boolean.FALSE.equals(answered) && needed.getAsBoolean()) {
+                          close.run();
+                        }
+                      });
+        }
+        env.schedule(this::next, intervalNanos);
+      } catch (RejectedExecutionException e) {
+        close.run();
+      }
     }
   }
 

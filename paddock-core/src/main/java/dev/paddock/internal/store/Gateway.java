@@ -40,8 +40,8 @@ public final class Gateway {
   private final Environment env;
   private final FillStore store;
   private final Deadlines deadlines;
-  private final Breaker breaker;
-  private final StoreHealth health;
+  final Breaker breaker;
+  final StoreHealth health;
   private final Events<CacheEvent> events;
   private final long timeoutMillis;
   private final Map<String, PendingInvalidations> guards = new ConcurrentHashMap<>();
@@ -326,7 +326,7 @@ public final class Gateway {
     }
   }
 
-  private <T> void fail(
+  <T> void fail(
       String cache,
       String operation,
       StoreKey key,

@@ -39,6 +39,8 @@ public final class AdoptedEntry implements ProtectedEntry {
 
   private final AdoptedRead read;
   private final byte @Nullable [] unreadable;
+  private final boolean inProcess;
+  private final boolean skipsPut;
   private final Object id;
 
   /** Whether the caller waits for no write. A {@code sync} method always waits for its fill. */
@@ -59,6 +61,8 @@ public final class AdoptedEntry implements ProtectedEntry {
       Consumer<RuntimeException> putErrors) {
     this.read = miss.read();
     this.unreadable = miss.value();
+    this.inProcess = miss.isInProcess();
+    this.skipsPut = !miss.allowsPut(sync);
     this.id = read.id();
     this.background = !sync && read.writer().isBackground();
     this.springCache = springCache;
@@ -88,6 +92,9 @@ public final class AdoptedEntry implements ProtectedEntry {
   }
 
   private Claim claim(boolean blocking, @Nullable Duration patience) {
+    if (inProcess) {
+      return read.cache().coordinator().claimInProcess(read.key(), blocking);
+    }
     return read.cache()
         .coordinator()
         .claim(
@@ -110,7 +117,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
       return answer(answer, patience);
     }
-    AdoptedLoad mine = new AdoptedLoad(read, grant, background, true, timedOut);
+    AdoptedLoad mine = new AdoptedLoad(read, grant, background, true, timedOut || skipsPut);
     load = mine;
     Throwable failure = null;
     try {
@@ -161,7 +168,7 @@ public final class AdoptedEntry implements ProtectedEntry {
 
   private CompletableFuture<@Nullable Object> load(
       Grant grant, Supplier<CompletableFuture<@Nullable Object>> loader) {
-    AdoptedLoad mine = new AdoptedLoad(read, grant, background, false, false);
+    AdoptedLoad mine = new AdoptedLoad(read, grant, background, false, skipsPut);
     load = mine;
     CompletableFuture<@Nullable Object> loaded = Workers.start(loader);
     return loaded

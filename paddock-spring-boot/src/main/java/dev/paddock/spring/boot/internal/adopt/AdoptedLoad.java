@@ -47,7 +47,7 @@ final class AdoptedLoad {
   /** Whether the thread that writes the value can wait for the fill. */
   private final boolean blocking;
 
-  /** Whether the claim has already cost the caller the timeout that its put would. */
+  /** Whether the value gets no put without a lease, which could cost a second timeout. */
   private final boolean timedOut;
 
   private volatile @Nullable CompletableFuture<Fill> outcome;

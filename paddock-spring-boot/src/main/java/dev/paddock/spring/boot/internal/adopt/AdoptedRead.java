@@ -10,9 +10,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.adopt.WriterRead.State;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
@@ -46,14 +48,48 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     return read;
   }
 
-  byte @Nullable [] get(MethodInvocation call) throws Throwable {
+  byte @Nullable [] get(MethodInvocation call) {
     WriterRead read = observer();
     byte[] replayed = read == null ? null : read.onRead(key);
     if (replayed != null) {
       return replayed;
     }
+    return onReply(read, guarded(read, false).get(() -> read(() -> (byte[]) invoke(call))));
+  }
+
+  private WriterRead.Reply read(Supplier<byte @Nullable []> command) {
     boolean trusted = settle();
-    return onReply(read, (byte[]) call.proceed(), trusted);
+    return reply(command.get(), trusted);
+  }
+
+  private WriterRead.Reply reply(byte @Nullable [] value, boolean trusted) {
+    return new WriterRead.Reply(this, value, trusted ? State.ANSWERED : State.UNTRUSTED);
+  }
+
+  /** Returns null if the read's server is not known. */
+  @Nullable Circuit circuit() {
+    return writer.isDirect() ? cache.coordinator().circuit(key, writer.store().shardOf(key)) : null;
+  }
+
+  /** Whether the circuit breaker is open, so that a loaded value is not worth a put. */
+  boolean skipsFills() {
+    Circuit circuit = circuit();
+    return circuit != null && circuit.openedBy() != null;
+  }
+
+  private GuardedRead guarded(@Nullable WriterRead read, boolean sync) {
+    return new GuardedRead(
+        this,
+        () -> {
+          if (read != null) {
+            WriterRead.Reply failed = new WriterRead.Reply(this, null, State.FAILED);
+            if (sync) {
+              read.onSynchronized(failed);
+            } else {
+              read.onReply(failed);
+            }
+          }
+        });
   }
 
   /**
@@ -88,8 +124,15 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     return writer.uncounted().get(cache.name(), key);
   }
 
+  CompletableFuture<?> retrieveAgain() {
+    return writer.uncounted().retrieve(cache.name(), key);
+  }
+
   /** Stores a loaded value without a lease. A background writer waits only in its {@code get}. */
   void put(byte[] value, @Nullable Duration ttl, boolean background) {
+    if (skipsFills()) {
+      return;
+    }
     if (background || !writer.isBackground()) {
       writer.target().put(cache.name(), key, value, ttl);
     } else {
@@ -104,56 +147,63 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     if (replayed != null) {
       return completedFuture(replayed);
     }
+    return guarded(read, false).retrieve(() -> retrieve(read, call));
+  }
+
+  private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
     Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
     // A custom writer may depend on the caller's thread, so its read cannot wait.
     if (pending == null || !writer.isDirect()) {
-      return proceed(call).thenApply(value -> onReply(read, (byte[]) value, pending == null));
+      return retrieve(read, call, pending == null);
     }
-    return writer
-        .uncounted()
-        .retrieve(cache.name(), key)
+    return retrieveAgain()
         .thenCompose(probed -> pending.settled())
-        .thenCompose(
-            trusted -> proceed(call).thenApply(value -> onReply(read, (byte[]) value, trusted)));
+        .thenCompose(trusted -> retrieve(read, call, trusted));
   }
 
-  private static CompletableFuture<?> proceed(MethodInvocation call) {
+  private CompletableFuture<?> retrieve(
+      @Nullable WriterRead read, MethodInvocation call, boolean trusted) {
+    return ((CompletableFuture<?>) requireNonNull(invoke(call)))
+        .thenApply(value -> onReply(read, reply((byte[]) value, trusted)));
+  }
+
+  private static @Nullable Object invoke(MethodInvocation call) {
     try {
-      return (CompletableFuture<?>) requireNonNull(call.proceed());
+      return call.proceed();
     } catch (Throwable e) {
       throw SharedLoad.unchecked(e);
     }
   }
 
-  /** An untrusted value is a miss that bypasses the engine, which would find the same value. */
-  private byte @Nullable [] onReply(
-      @Nullable WriterRead read, byte @Nullable [] value, boolean trusted) {
-    cache.coordinator().onRead(key, trusted && value != null);
+  /** An untrusted value is a miss. */
+  private byte @Nullable [] onReply(@Nullable WriterRead read, WriterRead.Reply reply) {
+    byte[] value = reply.state() == State.ANSWERED ? reply.value() : null;
+    cache.coordinator().onRead(key, value != null);
     if (read != null) {
-      read.onReply(new WriterRead.Reply(this, value, trusted));
+      read.onReply(reply);
     }
-    return trusted ? value : null;
+    return value;
   }
 
   /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
     WriterRead read = observer();
-    byte[] unreadable = read == null ? null : read.takeUnreadable(key);
-    boolean trusted = unreadable != null || settle();
-    if (unreadable == null) {
+    WriterRead.Reply miss = read == null ? null : read.takeRejected(key);
+    if (miss == null) {
       RedisCacheWriter target = writer.target();
-      byte[] found =
-          timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
-      if (onReply(null, found, trusted) != null) {
+      Supplier<byte @Nullable []> command =
+          () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
+      miss = guarded(read, true).get(() -> read(command));
+      if (onReply(null, miss) != null) {
         if (read != null) {
-          read.onSynchronizedHit(new WriterRead.Reply(this, found, true));
+          read.onSynchronized(miss);
         }
-        return found;
+        return miss.value();
       }
     }
     AdoptedEntry entry =
         new AdoptedEntry(
-            new WriterRead.Reply(this, unreadable, trusted),
+            miss,
             true,
             null,
             SimpleValueWrapper::new,
@@ -173,7 +223,7 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
               }
             });
     try {
-      return (byte[]) (trusted ? load.get(loader::get) : load.getUncached(loader::get));
+      return (byte[]) (miss.isShareable() ? load.get(loader::get) : load.getUncached(loader::get));
     } catch (FillTimeoutException | LoadFailedException | TooManyLoadsException e) {
       // A lenient error handler would answer any other exception by running the method.
       throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);

@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.ClusterSlotHashUtil;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** The engine that coordinates the loads of all adopted caches on one connection factory. */
@@ -37,6 +39,7 @@ public final class AdoptedStore {
   private final PaddockProperties properties;
   private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
   private final Paddock paddock;
+  private final boolean cluster;
   private final AdoptedOutbox outbox = new AdoptedOutbox(this);
   private volatile boolean closed;
 
@@ -46,6 +49,7 @@ public final class AdoptedStore {
       Paddock.Builder builder,
       List<PaddockListener> listeners) {
     this.route = route;
+    this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
     this.paddock =
         builder
@@ -80,6 +84,11 @@ public final class AdoptedStore {
 
   public RedisConnectionFactory factory() {
     return route.factory();
+  }
+
+  /** The factory does not say which node has a key, so each slot of a cluster counts by itself. */
+  int shardOf(byte[] key) {
+    return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
 
   public Stream<AdoptedCache> caches() {

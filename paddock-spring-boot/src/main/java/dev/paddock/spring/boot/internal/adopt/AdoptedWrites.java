@@ -43,7 +43,7 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       return null;
     }
     if (WriteIntent.current() == WriteIntent.FILL) {
-      return call.proceed();
+      return new AdoptedRead(writer, cache, key).skipsFills() ? null : call.proceed();
     }
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       writer.store().outbox().recordPut(cache, key, value);

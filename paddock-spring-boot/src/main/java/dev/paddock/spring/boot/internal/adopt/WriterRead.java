@@ -18,9 +18,34 @@ import org.jspecify.annotations.Nullable;
 public final class WriterRead {
   private static final ThreadLocal<@Nullable WriterRead> CURRENT = new ThreadLocal<>();
 
-  /** A read that Redis has answered. An untrusted value counts as a miss. */
+  /** How a read ended. */
+  public enum State {
+    ANSWERED,
+
+    /** Redis may hold a value that a write of this process removes, so the read is a miss. */
+    UNTRUSTED,
+
+    FAILED
+  }
+
+  /** A read that has ended. The failures of a custom writer are not recorded. */
   @SuppressWarnings("ArrayRecordComponent")
-  public record Reply(AdoptedRead read, byte @Nullable [] value, boolean trusted) {}
+  public record Reply(AdoptedRead read, byte @Nullable [] value, State state) {
+    /** Whether Redis is of no use for this key, so that only this process shares its load. */
+    boolean isInProcess() {
+      return state != State.ANSWERED;
+    }
+
+    /** A custom writer's value can reach another caller only through Redis. */
+    public boolean isShareable() {
+      return !isInProcess() || read.writer().isDirect();
+    }
+
+    /** As in Spring, a {@code sync} method stores nothing after a failed read. */
+    boolean allowsPut(boolean sync) {
+      return state == State.ANSWERED || (state == State.FAILED && !sync);
+    }
+  }
 
   private volatile @Nullable Reply reply;
   private final Thread reader = Thread.currentThread();
@@ -28,8 +53,8 @@ public final class WriterRead {
   private int reads;
   private volatile @Nullable AdoptedCache asked;
   private byte @Nullable [] replay;
-  private @Nullable Reply synchronizedHit;
-  private boolean rejecting;
+  private @Nullable Reply synchronizedRead;
+  private @Nullable Reply rejected;
 
   static @Nullable WriterRead current() {
     return CURRENT.get();
@@ -71,24 +96,28 @@ public final class WriterRead {
     }
   }
 
-  void onSynchronizedHit(Reply hit) {
-    synchronizedHit = synchronizedHit == null ? hit : synchronizedHit;
+  /** Notes a {@code sync} lookup that found a value or failed. */
+  void onSynchronized(Reply ended) {
+    synchronizedRead = synchronizedRead == null ? ended : synchronizedRead;
   }
 
-  /** Marks the bytes that a {@code sync} lookup found as unreadable. False if it found none. */
-  public boolean rejectHit() {
-    rejecting = synchronizedHit != null;
-    return rejecting;
+  /**
+   * Makes a repeat of the {@code sync} lookup load without reading, because it failed or its bytes
+   * are unreadable. Returns false if it did neither.
+   */
+  public boolean reject() {
+    rejected = synchronizedRead;
+    return rejected != null;
   }
 
-  /** Returns the rejected bytes of a key, once. */
-  byte @Nullable [] takeUnreadable(byte[] key) {
-    Reply hit = synchronizedHit;
-    if (!rejecting || hit == null || !Arrays.equals(hit.read().key(), key)) {
+  /** Returns the rejected read of a key, once. */
+  @Nullable Reply takeRejected(byte[] key) {
+    Reply first = rejected;
+    if (first == null || !Arrays.equals(first.read().key(), key)) {
       return null;
     }
-    rejecting = false;
-    return hit.value();
+    rejected = null;
+    return first;
   }
 
   /** Whether this is the Redis client's thread that delivered the reply. */

@@ -71,6 +71,15 @@ public final class FactoryStores {
         : null;
   }
 
+  /** Only Lettuce's and Jedis's factories say that they reach a single primary. */
+  public static boolean mayBeCluster(RedisConnectionFactory factory) {
+    Object target = SpringInternals.unproxied(factory);
+    if (isLettuce(factory)) {
+      return ((LettuceConnectionFactory) target).isClusterAware();
+    }
+    return !isA(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
+  }
+
   public static boolean isStopped(RedisConnectionFactory factory) {
     return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
   }

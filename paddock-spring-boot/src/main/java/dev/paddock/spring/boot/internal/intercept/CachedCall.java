@@ -170,7 +170,7 @@ public final class CachedCall implements CacheOperationInvoker {
   }
 
   /**
-   * A lookup that failed has no reply, so in an outage Spring proceeds as it does without Paddock,
+   * A custom writer's failed lookup has no reply, so Spring proceeds as it does without Paddock,
    * except for a load limit.
    */
   private void addAdopted(Read read) {
@@ -184,7 +184,7 @@ public final class CachedCall implements CacheOperationInvoker {
       }
       return;
     }
-    if (!miss.trusted()) {
+    if (!miss.isShareable()) {
       ProtectedEntry uncached = new UnsharedEntry(miss.read().cache().engine(), false);
       targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
       return;

@@ -120,8 +120,8 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 cache,
                 key,
                 () -> {
-                  if (SharedLoad.current() == outer && observed.rejectHit()) {
-                    return replaceUnreadable(cache, key, loader);
+                  if (SharedLoad.current() == outer && observed.reject()) {
+                    return loadAfterError(cache, key, loader);
                   }
                   if (observed.reply() != null && SharedLoad.current() == outer) {
                     call.report(cache);
@@ -134,10 +134,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   /**
-   * The error handler has swallowed the failure to deserialize a hit. Spring would now run the
-   * method without storing its result, for every caller until the value expires.
+   * The error handler has swallowed a failed read, or the failure to deserialize a hit. Spring
+   * would now run the method for every caller, until Redis is back or the value expires.
    */
-  private static <T> @Nullable T replaceUnreadable(Cache cache, Object key, Callable<T> loader)
+  private static <T> @Nullable T loadAfterError(Cache cache, Object key, Callable<T> loader)
       throws Exception {
     List<@Nullable T> own = new ArrayList<>(1);
     try {
