@@ -80,6 +80,7 @@ public final class CacheBuilder<K, V> {
   private @Nullable Boolean shareUncachedResults;
   private @Nullable Integer maxQueuedInvalidations;
   private @Nullable Boolean returnWhenQueued;
+  private @Nullable Boolean adaptiveWaiting;
 
   CacheBuilder(String name, Codec<V> codec, Function<CacheConfiguration<K, V>, Cache<K, V>> open) {
     this.name = name;
@@ -321,6 +322,28 @@ public final class CacheBuilder<K, V> {
    */
   public CacheBuilder<K, V> maxWait(Duration duration) {
     maxWait = once("maxWait", maxWait, Limits.maxWait(duration));
+    return this;
+  }
+
+  /**
+   * Sets whether callers may stop waiting for a load that hangs or is of no use to them. If not, a
+   * key has strictly one load at a time, and callers wait for it until {@link #maxWait}.
+   *
+   * <p>When a load takes three times as long as usual (at least 1 second, or 5 seconds before the
+   * first load has ended), one waiter in the fleet starts a <em>hedged</em> load. More follow at
+   * doubling intervals, and the first result answers all waiters. The newest waiter takes over an
+   * interrupted load, and nobody waits for more than two loads that are invalidated. With {@link
+   * #shareUncachedResults shareUncachedResults(false)}, callers of a key whose results are not
+   * stored stop waiting for each other for a while.
+   *
+   * <p>These loads respect invalidation and the load limits, and emit {@link CacheEvent.ExtraLoad}.
+   * Set {@link #maxWait} well above the time at which hedging starts.
+   *
+   * @param on false by default, and true in Spring
+   * @throws IllegalStateException if it was set before
+   */
+  public CacheBuilder<K, V> adaptiveWaiting(boolean on) {
+    adaptiveWaiting = once("adaptiveWaiting", adaptiveWaiting, on);
     return this;
   }
 
@@ -904,7 +927,8 @@ public final class CacheBuilder<K, V> {
                 or(copyValues, false),
                 or(shareUncachedResults, true),
                 or(maxQueuedInvalidations, 10_000),
-                or(returnWhenQueued, false)));
+                or(returnWhenQueued, false),
+                or(adaptiveWaiting, false)));
     if (enabled != null) {
       cache.setEnabled(enabled);
     }

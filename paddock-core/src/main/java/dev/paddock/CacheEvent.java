@@ -176,6 +176,24 @@ public sealed interface CacheEvent {
   record LoadStarted(String cache, String key, boolean leased) implements CacheEvent {}
 
   /**
+   * A caller loads a key instead of waiting for another load of it. See {@link
+   * CacheBuilder#adaptiveWaiting}.
+   *
+   * @param cache the name of the cache
+   * @param key the full key in the store
+   * @param cause why it does not wait
+   */
+  record ExtraLoad(String cache, String key, Cause cause) implements CacheEvent {
+    /** Why a caller does not wait. */
+    public enum Cause {
+      /** The other load is overdue, or may need something that the caller holds. */
+      HEDGED,
+      /** Recent results of the key could be neither stored nor shared. */
+      BYPASSED
+    }
+  }
+
+  /**
    * A load ended. It is emitted once for each {@link LoadStarted}.
    *
    * @param cache the name of the cache

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  *     WAIT}, {@code COOLDOWN}, {@code HOLDOFF} and {@code MINE}; otherwise 0
  * @param entry the stored value, if there is one and the status includes it
  * @param unreadable whether a stored value could not be parsed; {@code entry} is then null
+ * @param note the holder's {@link AcquireRequest#note} for {@code STALE} and {@code WAIT}, if the
+ *     request had one too; otherwise 0
+ * @param noteAgeMillis the time since that note was written
  */
 public record AcquireReply(
     Status status,
@@ -28,7 +31,20 @@ public record AcquireReply(
     long seq,
     long leftMillis,
     @Nullable StoredEntry entry,
-    boolean unreadable) {
+    boolean unreadable,
+    long note,
+    long noteAgeMillis) {
+
+  /** Creates a reply without a note. */
+  public AcquireReply(
+      Status status,
+      long epoch,
+      long seq,
+      long leftMillis,
+      @Nullable StoredEntry entry,
+      boolean unreadable) {
+    this(status, epoch, seq, leftMillis, entry, unreadable, 0, 0);
+  }
 
   /** The outcome of an acquire request. */
   public enum Status {

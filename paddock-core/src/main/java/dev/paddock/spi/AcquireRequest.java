@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
  *     be replaced; a different one found in the store counts as usual
  * @param validForMillis a store that executes this later than so many milliseconds from now answers
  *     {@link AcquireReply.Status#TOO_LATE} and does nothing; at least 1
+ * @param note a number of up to 16 digits that the store keeps with a granted lease and shows to
+ *     other requests that have a note; 0 for none
+ * @param takeOverEpoch with {@code takeOverSeq}, names a live lease that this request replaces as
+ *     if it had expired; 0 for none. It needs a note. A store that ignores it disables hedged loads
+ * @param takeOverSeq the holder's seq, as in {@link AcquireReply#seq}
  */
 public record AcquireRequest(
     StoreKey key,
@@ -37,7 +42,36 @@ public record AcquireRequest(
     Mode mode,
     boolean degraded,
     @Nullable StoredEntry seen,
-    long validForMillis) {
+    long validForMillis,
+    long note,
+    long takeOverEpoch,
+    long takeOverSeq) {
+
+  /** Creates a request that has no note and takes over no lease. */
+  public AcquireRequest(
+      StoreKey key,
+      String owner,
+      long leaseMillis,
+      long graceMillis,
+      long newEpoch,
+      Mode mode,
+      boolean degraded,
+      @Nullable StoredEntry seen,
+      long validForMillis) {
+    this(
+        key,
+        owner,
+        leaseMillis,
+        graceMillis,
+        newEpoch,
+        mode,
+        degraded,
+        seen,
+        validForMillis,
+        0,
+        0,
+        0);
+  }
 
   /** What counts as fresh enough to be returned instead of a lease. */
   public enum Mode {
@@ -76,6 +110,10 @@ public record AcquireRequest(
     }
     if (validForMillis < 1) {
       throw new IllegalArgumentException("validForMillis must be at least 1, is " + validForMillis);
+    }
+    if (note < (takeOverEpoch == 0 ? 0 : 1) || note >= 10_000_000_000_000_000L) {
+      throw new IllegalArgumentException(
+          "note must have at most 16 digits, and be positive for a takeover, is " + note);
     }
     if (seen == null && (mode == Mode.REPLACE_STALE || mode == Mode.REPLACE_BROKEN)) {
       throw new IllegalArgumentException(mode + " needs the entry that was seen");

@@ -160,6 +160,15 @@ public interface FillStore {
       StoreKey key, String owner, long coolDownMillis, long graceMillis);
 
   /**
+   * Extends a lease, and replaces its {@link AcquireRequest#note} if it has one. The note's age
+   * starts again. By default the note is ignored.
+   */
+  default CompletionStage<ExtendOutcome> extend(
+      StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
+    return extend(key, owner, epoch, leaseMillis, graceMillis);
+  }
+
+  /**
    * Frees the lease of a load that is still running, and keeps its record so that a late fill
    * counts. Idempotent.
    *

@@ -6,6 +6,7 @@ package dev.paddock.micrometer;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.Degraded;
+import dev.paddock.CacheEvent.ExtraLoad;
 import dev.paddock.CacheEvent.LoadEnd;
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.spi.ExtendOutcome;
@@ -79,6 +80,7 @@ final class CacheMeters {
 
   private final Map<WaitEnd, Timer> waits;
   private final Map<Degraded.How, Counter> degraded;
+  private final Map<ExtraLoad.Cause, Counter> extraLoads;
 
   private final Counter invalidatedHard;
   private final Counter invalidatedSoft;
@@ -173,6 +175,15 @@ final class CacheMeters {
             how ->
                 meters.counter(
                     "paddock.degraded", "Calls that got a degraded result, by kind", "how", how));
+    extraLoads =
+        Meters.perValue(
+            ExtraLoad.Cause.class,
+            cause ->
+                meters.counter(
+                    "paddock.load.extra",
+                    "Loads that ran instead of a wait for another load of the key, by cause",
+                    "cause",
+                    cause));
 
     String invalidation = "paddock.invalidation";
     String aboutInvalidation =
@@ -291,6 +302,8 @@ final class CacheMeters {
   private void countRest(CacheEvent event) {
     if (event instanceof CacheEvent.Degraded how) {
       Meters.of(degraded, how.how()).increment();
+    } else if (event instanceof ExtraLoad extra) {
+      Meters.of(extraLoads, extra.cause()).increment();
     } else if (event instanceof CacheEvent.Invalidated invalidated) {
       (invalidated.hard() ? invalidatedHard : invalidatedSoft).increment();
       if (invalidated.hard()) {

@@ -248,9 +248,14 @@ public final class RedisFillStore implements FillStore {
       seen == null ? NOTHING : form.identity(seen),
       channels
     };
-    if (form == ValueForm.ADOPTED) {
-      args = Arrays.copyOf(args, args.length + 1);
-      args[args.length - 1] = ADOPTED;
+    if (request.note() != 0) {
+      args =
+          ScriptArguments.with(
+              args,
+              form == ValueForm.ADOPTED ? ADOPTED : NOTHING,
+              ScriptArguments.note(request.note(), request.takeOverEpoch(), request.takeOverSeq()));
+    } else if (form == ValueForm.ADOPTED) {
+      args = ScriptArguments.with(args, ADOPTED);
     }
     long asked = environment.nanoTime();
     call(Script.GET_OR_ACQUIRE, key, args, (status, rest) -> Replies.acquire(status, rest, form))
@@ -419,6 +424,12 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis) {
+    return extend(key, owner, epoch, leaseMillis, graceMillis, 0);
+  }
+
+  @Override
+  public CompletionStage<ExtendOutcome> extend(
+      StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
     ScriptArguments.atLeast(1, leaseMillis, "leaseMillis");
     ScriptArguments.atLeast(leaseMillis + 1, graceMillis, "graceMillis");
     byte[][] args = {
@@ -427,6 +438,9 @@ public final class RedisFillStore implements FillStore {
       ScriptArguments.millis(leaseMillis),
       ScriptArguments.millis(graceMillis)
     };
+    if (note != 0) {
+      args = ScriptArguments.with(args, ScriptArguments.note(note, 0, 0));
+    }
     return call(Script.EXTEND, key, args, Replies::extend);
   }
 
@@ -452,8 +466,7 @@ public final class RedisFillStore implements FillStore {
       channels
     };
     if (early) {
-      args = Arrays.copyOf(args, args.length + 1);
-      args[args.length - 1] = YES;
+      args = ScriptArguments.with(args, YES);
     }
     return call(Script.RELEASE, key, args, Replies::release);
   }

@@ -15,6 +15,7 @@ import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoredEntry;
 import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ final class Replies {
   private static final int STATUS_CHARACTERS = 20;
   private static final int SECONDS_DIGITS = 12;
   private static final int MICROS_DIGITS = 6;
+
+  /** Whether something unreadable is stored, and optionally the holder's note and its age. */
+  private static final Pattern MARKER = Pattern.compile("[U-](?:[0-9]{32})?");
 
   private final byte[] bytes;
   private int at;
@@ -79,8 +83,8 @@ final class Replies {
     }
     long seq = rest.number(10, 10, "its seq is invalid");
     long leftMillis = rest.number(16, 16, "its remaining time is invalid");
-    byte[] marker = rest.part(1, "its marker is invalid");
-    if (marker.length != 1 || (marker[0] != 'U' && marker[0] != '-')) {
+    String marker = new String(rest.part(33, "its marker is invalid"), ISO_8859_1);
+    if (!MARKER.matcher(marker).matches()) {
       throw new Undecodable("its marker is invalid");
     }
     return new AcquireReply(
@@ -89,7 +93,9 @@ final class Replies {
         seq,
         leftMillis,
         entry(status, rest.remainder(), form),
-        marker[0] == 'U');
+        marker.charAt(0) == 'U',
+        marker.length() == 1 ? 0 : Long.parseLong(marker, 1, 17, 10),
+        marker.length() == 1 ? 0 : Long.parseLong(marker, 17, 33, 10));
   }
 
   private static @Nullable StoredEntry entry(

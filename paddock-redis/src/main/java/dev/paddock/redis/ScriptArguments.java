@@ -6,6 +6,8 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import java.util.Arrays;
+
 /** Arguments of scripts. */
 final class ScriptArguments {
   /**
@@ -39,6 +41,24 @@ final class ScriptArguments {
     grant[49] = ' ';
     Digits.putDecimal(grant, 50, 10, seq);
     return grant;
+  }
+
+  /** Encodes a lease's note and, unless the epoch is 0, the lease to take over. */
+  static byte[] note(long note, long epoch, long seq) {
+    byte[] text = new byte[epoch == 0 ? 17 : 43];
+    text[0] = 'N';
+    Digits.putDecimal(text, 1, 16, note);
+    if (epoch != 0) {
+      Digits.putHex(text, 17, epoch);
+      Digits.putDecimal(text, 33, 10, seq);
+    }
+    return text;
+  }
+
+  static byte[][] with(byte[][] args, byte[]... optional) {
+    byte[][] all = Arrays.copyOf(args, args.length + optional.length);
+    System.arraycopy(optional, 0, all, args.length, optional.length);
+    return all;
   }
 
   static void atLeast(long least, long value, String name) {

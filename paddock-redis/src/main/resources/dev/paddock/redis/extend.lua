@@ -1,7 +1,7 @@
 -- EXTEND: lets a lease last its full length from now.
 --
 -- KEYS       1 V, 2 L
--- ARGV       1 owner, 2 epoch, 3 lease ms, 4 grace ms
+-- ARGV       1 owner, 2 epoch, 3 lease ms, 4 grace ms, 5 optional: N and a new note (16 digits)
 -- Reply      status (EXTENDED, LOST, INVALIDATED), now
 -- Invariant  Only the owner's own lease; never shortened, never made anew. Never refused under OOM.
 
@@ -20,5 +20,8 @@ end
 write('PEXPIRE', L, plain(lasting(grace_millis)))
 if not (record.live and record.left > lease_millis) then
   write('SETRANGE', L, '61', decimal(now + lease_millis, 16) .. ' ' .. decimal(lease_millis, 16))
+end
+if ARGV[5] and sub(ARGV[5], 1, 1) == 'N' and #record.text >= 232 then
+  write('SETRANGE', L, '199', decimal(now, 16) .. ' ' .. sub(ARGV[5], 2))
 end
 return answer('EXTENDED')

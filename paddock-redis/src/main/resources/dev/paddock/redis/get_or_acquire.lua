@@ -5,10 +5,14 @@
 --            without leading zeros, 4 not after (server ms), 5 mode (NORMAL, REPLACE_STALE,
 --            REPLACE_BROKEN, FORCED), 6 degraded (1 or 0), 7 the header seen, from soft expiry to
 --            schema version, or empty, 8 channels (P plain, S sharded), 9 optional: A for an
---            adopted value; 7 is then its SHA-1, and the reply has = in front of the value
+--            adopted value; 7 is then its SHA-1, and the reply has = in front of the value,
+--            10 optional: N, the note to keep with the lease (16 digits) and, to take over a live
+--            lease, its epoch and seq
 -- Reply      status, now, epoch, seq, ms left, U if something unreadable is stored else -, value or
---            empty
--- Invariant  One live lease for each key, one degraded load for each lease. The same owner gets the
+--            empty. If both the request and the holder have a note, WAIT and STALE append the
+--            holder's and its age in ms to U or -.
+-- Invariant  One live lease for each key, which only a request that names it takes over. One
+--            degraded load for each lease. The same owner gets the
 --            same answer. Each grant has a seq of its own within the epoch. No request makes the
 --            same epoch twice, however often it arrives: what ended an epoch has ended it for good.
 
@@ -19,12 +23,20 @@ local found, text = redis.pcall('GET', V), redis.pcall('GET', L)
 -- A new epoch: half of it is the client's random bits, half the moment, to 100 seconds.
 local new_epoch = sub(grant, 42, 49) .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)
 
+-- The note and its time follow the two fields that name an adopted value.
+local bid = ARGV[10] and sub(ARGV[10], 1, 1) == 'N' and ARGV[10]
+local note, no_value = '', ''
+if bid then
+  note = ' ' .. decimal(now, 16) .. ' ' .. sub(bid, 2, 17)
+  no_value = ' ---------------------------------------- 0000000000'
+end
+
 -- The usual case: there is nothing, so whatever was asked the lease is granted.
 if not found and not text and now <= not_after then
   local first = ' ' .. new_epoch .. ' 0000000001'
   local reply = redis.pcall('SET', L, sub(grant, 1, 32) .. first .. ' '
     .. decimal(now + lease_digits, 16) .. ' ' .. lease_digits
-    .. ' 0000000000000000 0 --------------------------------', 'PX', grace)
+    .. ' 0000000000000000 0 --------------------------------' .. no_value .. note, 'PX', grace)
   if not failed(reply) then
     return 'GRANTED ' .. clock[1] .. ' ' .. clock[2] .. first .. ' 0000000000000000 - '
   end
@@ -84,9 +96,12 @@ if record.hold_off > now then
   return reply_with('HOLDOFF', NO_EPOCH, 0, record.hold_off - now)
 end
 
-if record.live then
-  -- The degraded load beside it took the next seq.
-  local holder_seq = record.degraded ~= NOBODY and record.seq > 0 and record.seq - 1 or record.seq
+-- The degraded load beside the holder took the next seq.
+local holder_seq = record.degraded ~= NOBODY and record.seq > 0 and record.seq - 1 or record.seq
+local takes_over = bid and not mine and record.owner ~= NOBODY
+  and sub(bid, 18) == record.epoch .. decimal(holder_seq, 10)
+
+if record.live and not takes_over then
   if mine then
     return reply_with('MINE', record.epoch, holder_seq, record.left)
   end
@@ -119,6 +134,10 @@ if record.live then
     -- With a stale value too: it may be too old for who asked. Refused under OOM: then they poll.
     redis.pcall('SETRANGE', L, '112', '1')
   end
+  local noted, noted_at = sub(record.text, 217, 232), number(sub(record.text, 200, 215))
+  if bid and noted_at and #noted == 16 and number(noted) then
+    unreadable = unreadable .. noted .. decimal(now > noted_at and now - noted_at or 0, 16)
+  end
   if v then
     return reply_with('STALE', record.epoch, holder_seq, record.left)
   end
@@ -132,12 +151,12 @@ if epoch == NO_EPOCH or seq > SEQ_MAX or (digest ~= '' and not adopted_seq(recor
 end
 local grace_millis = number(grace)
 local ttl_millis = record.absent and grace_millis or lasting(grace_millis)
-local replaces = digest == '' and ''
+local replaces = digest == '' and no_value
   or ' ' .. digest .. ' ' .. decimal(epoch == record.epoch and adopted_seq(record, digest) or 0, 10)
 -- Who waited for the last holder waits for this one.
 local reply = redis.pcall('SET', L,
   record_of(owner .. ' ' .. epoch .. ' ' .. decimal(seq, 10), decimal(now + lease_digits, 16),
-    lease_digits, decimal(record.hold_off, 16), record.awaited) .. replaces,
+    lease_digits, decimal(record.hold_off, 16), record.awaited) .. replaces .. note,
   'PX', plain(ttl_millis))
 if failed(reply) then
   if out_of_memory(reply) then

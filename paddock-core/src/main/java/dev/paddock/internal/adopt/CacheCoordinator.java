@@ -12,6 +12,7 @@ import dev.paddock.CallOptions;
 import dev.paddock.Otherwise;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Writes;
@@ -21,7 +22,6 @@ import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.store.ClientCircuit;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -52,12 +52,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public Claim claim(
-      byte[] key, boolean blocking, byte @Nullable [] unreadable, @Nullable Duration maxWait) {
-    ClaimCall<K, V> call =
-        call(
-            key,
-            maxWait == null ? options : options.maxWait(maxWait).otherwise(Otherwise.fail()),
-            blocking);
+      byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
+    ClaimCall<K, V> call = call(key, options, blocking, claimant);
     if (unreadable != null) {
       byte[] payload = RawValues.payload(unreadable, null);
       call.broken = new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
@@ -70,8 +66,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public Claim claimInProcess(byte[] key, boolean blocking) {
-    ClaimCall<K, V> call = call(key, options, blocking);
+  public Claim claimInProcess(byte[] key, boolean blocking, Claimant claimant) {
+    ClaimCall<K, V> call = call(key, options, blocking, claimant);
     call.storeFailed = true;
     call.inProcess = true;
     if (admit(call)) {
@@ -82,7 +78,8 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public Claim acquirePermit(boolean blocking) {
-    ClaimCall<K, V> call = call(UNCACHED, options.otherwise(Otherwise.fail()), blocking);
+    ClaimCall<K, V> call =
+        call(UNCACHED, options.otherwise(Otherwise.fail()), blocking, Claimant.UNKNOWN);
     if (!enabled.getAsBoolean()) {
       call.answer().complete(new Claim.Unstored(null));
     } else if (admit(call)) {
@@ -92,8 +89,10 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.
-  private ClaimCall<K, V> call(byte[] key, CallOptions<K, V> terms, boolean blocking) {
-    return ClaimCall.of((K) key, storeKey(key), terms, cache.engine().env().nanoTime(), blocking);
+  private ClaimCall<K, V> call(
+      byte[] key, CallOptions<K, V> terms, boolean blocking, Claimant claimant) {
+    return ClaimCall.of(
+        (K) key, storeKey(key), terms, cache.engine().env().nanoTime(), blocking, claimant);
   }
 
   private boolean admit(ClaimCall<K, V> call) {
@@ -106,6 +105,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void onRead(byte[] key, boolean hit) {
+    if (hit && flights.waiting.bypassesAny()) {
+      flights.waiting.storable(storeKey(key));
+    }
     if (!cache.engine().events().on() && cache.engine().problems().isEmpty()) {
       return;
     }

@@ -5,7 +5,6 @@
 package dev.paddock.internal.claim;
 
 import dev.paddock.Cache;
-import java.time.Duration;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -29,17 +28,15 @@ public interface Coordinator {
    *
    * @param blocking whether the caller's thread waits for the answer and then runs the load
    * @param unreadable stored bytes that the caller could not decode, which a fill may replace
-   * @param maxWait if not null, replaces the cache's {@code maxWait} and always ends in a failure
    */
-  Claim claim(
-      byte[] key, boolean blocking, byte @Nullable [] unreadable, @Nullable Duration maxWait);
+  Claim claim(byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant);
 
   /**
    * Claims a key that the caller could not read. It shares a load with the other such claims of
    * this process, and sends nothing to the store. Its fill is at best {@link
    * Grant.Fill#UNPROTECTED}.
    */
-  Claim claimInProcess(byte[] key, boolean blocking);
+  Claim claimInProcess(byte[] key, boolean blocking, Claimant claimant);
 
   /** Queues for the load limit, for a load that is neither shared nor stored. */
   Claim acquirePermit(boolean blocking);

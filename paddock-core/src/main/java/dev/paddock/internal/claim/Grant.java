@@ -10,8 +10,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to load a key. The first call of {@link #fill}, {@link #skip} or {@link #fail} ends it.
- * Their futures complete inside the engine, once no new claim can join this load, and never fail.
+ * The right to load a key. The first call of {@link #fill}, {@link #skip}, {@link #fail} or {@link
+ * #giveUp} ends it. Their futures complete inside the engine, once no new claim can join this load,
+ * and never fail.
  */
 public non-sealed interface Grant extends Claim.Answer {
   /** What became of a value. */
@@ -46,6 +47,12 @@ public non-sealed interface Grant extends Claim.Answer {
 
   /** Stores nothing, and fails the waiters in this process with this cause. */
   CompletableFuture<?> fail(Throwable failure);
+
+  /** Says that the caller was interrupted or cancelled, so that a waiter takes over. */
+  CompletableFuture<?> giveUp();
+
+  /** Completes once no other caller in this process waits for this load. */
+  CompletableFuture<?> unawaited();
 
   /**
    * Says that the value is loaded, but may not be stored yet. The permit is returned now. After the

@@ -8,6 +8,7 @@ import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
@@ -36,6 +37,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   public final CallOptions<K, V> options;
   public final long startNanos;
+  private final Claimant claimant;
 
   /** Loads however fresh the value is; turned off once that has been asked for. */
   public boolean forced;
@@ -100,6 +102,17 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Time spent waiting for a loader thread, which does not count towards {@code maxWait}. */
   long queuedNanos;
 
+  /** How many loads it has waited for in vain, including the one that it is waiting for. */
+  int awaitedLoads;
+
+  private long awaitedEpoch = StoredEntry.NO_EPOCH;
+
+  /** How many loads without a lease were overdue while it waited. */
+  int hedgesWithoutLease;
+
+  /** Whether its loader has been chosen to run. */
+  volatile boolean loads;
+
   // Bookkeeping of the flight that the call is in, touched only in that flight's turn.
   WaitTimer.@Nullable Wait maxWait;
   Environment.@Nullable Timer loadTimer;
@@ -120,12 +133,30 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.loader = loader;
     this.options = options;
     this.startNanos = startNanos;
+    this.claimant = loader instanceof Claimant.Source source ? source.claimant() : Claimant.UNKNOWN;
     this.refresh = refresh;
     this.forced = refresh;
     this.permits =
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
             : nested ? LoadStack.permits() : List.of();
+  }
+
+  public Claimant claimant() {
+    return claimant;
+  }
+
+  /** When the application's call began, which may have made earlier attempts. */
+  long firstStartNanos() {
+    return startNanos - claimant.waitedNanos();
+  }
+
+  /** Counts the load of an epoch as awaited. Its hedged loads are part of it. */
+  void awaits(long epoch) {
+    if (epoch != awaitedEpoch) {
+      awaitedEpoch = epoch;
+      awaitedLoads++;
+    }
   }
 
   /** A piece of work in the caller's context. */

@@ -11,6 +11,7 @@ import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.store.EngineContext;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -57,6 +58,13 @@ final class Callers<K, V> {
   void coverAll() {
     covered.addAll(late);
     late.clear();
+  }
+
+  /** Replaces the order of arrival. The first caller loads. */
+  void sortCovered(Comparator<Call<?, ?>> order) {
+    List<Call<K, V>> sorted = covered.stream().sorted(order).toList();
+    covered.clear();
+    covered.addAll(sorted);
   }
 
   boolean isEmpty() {
@@ -142,7 +150,7 @@ final class Callers<K, V> {
     long left =
         call.fromBatch
             ? 0
-            : call.options.maxWait().toNanos() - (now - call.startNanos - call.queuedNanos);
+            : call.options.maxWait().toNanos() - (now - call.firstStartNanos() - call.queuedNanos);
     // Even with no time left in a turn of its own: nobody is removed while a list is gone through.
     call.maxWait = timer.start(() -> expire(call), left);
   }

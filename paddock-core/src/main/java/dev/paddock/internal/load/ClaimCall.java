@@ -9,6 +9,7 @@ import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** Takes a loader's place: it hands the run to the caller, who ends it through its grant. */
-  record Claimant<K, V>(CompletableFuture<Answer> answer, boolean blocking)
-      implements Loader<K, V> {
+  record Handover<K, V>(CompletableFuture<Answer> answer, boolean blocking, Claimant claimant)
+      implements Loader<K, V>, Claimant.Source {
     @Override
     public @Nullable V load(K key, LoadContext<K, V> context) {
       LoadRun<K, V> run = (LoadRun<K, V>) context;
@@ -32,28 +33,37 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     }
   }
 
-  private final Claimant<K, V> claimant;
+  private final Handover<K, V> handover;
   private final CompletableFuture<Boolean> waiting = new CompletableFuture<>();
 
   public static <K, V> ClaimCall<K, V> of(
-      K key, StoreKey storeKey, CallOptions<K, V> options, long startNanos, boolean blocking) {
+      K key,
+      StoreKey storeKey,
+      CallOptions<K, V> options,
+      long startNanos,
+      boolean blocking,
+      Claimant claimant) {
     return new ClaimCall<>(
-        key, storeKey, new Claimant<>(new CompletableFuture<>(), blocking), options, startNanos);
+        key,
+        storeKey,
+        new Handover<>(new CompletableFuture<>(), blocking, claimant),
+        options,
+        startNanos);
   }
 
   private ClaimCall(
       K key,
       StoreKey storeKey,
-      Claimant<K, V> claimant,
+      Handover<K, V> handover,
       CallOptions<K, V> options,
       long startNanos) {
-    super(key, storeKey, claimant, options, startNanos, false);
-    this.claimant = claimant;
+    super(key, storeKey, handover, options, startNanos, false);
+    this.handover = handover;
   }
 
   @Override
   public CompletableFuture<Answer> answer() {
-    return claimant.answer;
+    return handover.answer;
   }
 
   @Override
@@ -100,6 +110,6 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   @Override
   public boolean blocks() {
-    return claimant.blocking;
+    return handover.blocking;
   }
 }

@@ -145,6 +145,22 @@ final class FillWriter {
     return done;
   }
 
+  /** Replaces the note of a lease. Never fails. */
+  CompletionStage<Boolean> note(StoreKey key, FillLease lease, long note) {
+    long millis = lease.leaseMillis();
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    gateway.call(
+        cache.config().name(),
+        "EXTEND",
+        key,
+        () ->
+            gateway
+                .store()
+                .extend(key, lease.owner, lease.epoch, millis, graceMillis(millis), note),
+        (outcome, error) -> done.complete(outcome == ExtendOutcome.EXTENDED));
+    return done;
+  }
+
   /**
    * Releases a lease and reports whether its epoch was still current, which a release does not
    * check.

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One load of one key in this process, shared by the callers that may share it. */
@@ -76,7 +77,7 @@ public final class Flight<K, V> {
    *   Each invalidation frees the lease, and any process may take it next: where they come faster than
    *   loads end, a waiting process might lose every time. One that has seen several holders come to
    *   nothing, and a caller of which has used up half of its `maxWait`, loads for itself and stores
-   *   nothing.
+   *   nothing. With `adaptiveWaiting` it does so after two holders; see Hedging for the rest.
    *
    * Order at the end
    *   The flight leaves the map before any caller is told, so a retry in a callback starts afresh.
@@ -111,6 +112,8 @@ public final class Flight<K, V> {
   /** At least between two refreshes of a value that is then not stored. */
   private static final long UNSTORED_MILLIS = 1_000;
 
+  private static final long AWAITED_CHECK_NANOS = 100_000_000L;
+
   final long id;
   private final FlightTable<K, V> table;
   private final CacheParts<K, V> cache;
@@ -131,6 +134,7 @@ public final class Flight<K, V> {
   private final HolderWatch watch;
   private final LeaseRequests<K, V> requests;
   private final LoadTimeouts<K, V> timeouts;
+  private final Hedging<K, V> hedging;
 
   /** Written in turns, as all is; volatile for those who only look. */
   private volatile State state = State.NEW;
@@ -172,6 +176,7 @@ public final class Flight<K, V> {
     this.callers = new Callers<>(cache, serial::execute, this::onMaxWait);
     this.requests = new LeaseRequests<>(table, key);
     this.timeouts = new LoadTimeouts<>(table, callers, this::leaveLoad, this::retryAfter);
+    this.hedging = new Hedging<>(this, table, callers, serial);
     this.watch =
         new HolderWatch(
             engine, cache.events(), key, serial::execute, this::lookAgain, this::takeNews);
@@ -244,6 +249,7 @@ public final class Flight<K, V> {
             case QUEUED, LOADING -> {
               addLate(call);
               requireNonNull(permits).join(call);
+              hedging.watchFor(call);
             }
             case QUIET -> {
               // What the store did to those before says nothing about this caller.
@@ -256,6 +262,7 @@ public final class Flight<K, V> {
               callers.startWait(call);
               if (state == State.WAITING) {
                 callers.awaitHolder(call);
+                watch.lookWithin(hedging.untilTakeover(call));
               }
             }
           }
@@ -280,6 +287,10 @@ public final class Flight<K, V> {
 
   public boolean holdsLease() {
     return lease != null;
+  }
+
+  boolean isLocalOnly() {
+    return localOnly;
   }
 
   /** How long the load has run; 0 if none runs. */
@@ -445,6 +456,7 @@ public final class Flight<K, V> {
     callers.coverAll();
     staleEntry = null;
     outage = false;
+    Hedging.Bid bid = hedging.bid(background);
     if (mode == Mode.PRIVATE) {
       localOnly = false;
       startLoad(null);
@@ -460,6 +472,7 @@ public final class Flight<K, V> {
         callers.covered(),
         early,
         mode == Mode.DEGRADED,
+        bid,
         reply -> serial.execute(() -> onAcquired(reply)));
   }
 
@@ -630,6 +643,7 @@ public final class Flight<K, V> {
   private void onGranted(AcquireReply reply) {
     degradedLease = reply.status() == AcquireReply.Status.DEGRADED;
     lease = requests.granted(reply, degradedLease);
+    hedging.granted(reply);
     if (callers.isEmpty() && admission == null && background != null && !background.isBatch()) {
       // A caller took the stale value and left a refresh behind, which needs a permit like any
       // other.
@@ -657,7 +671,11 @@ public final class Flight<K, V> {
       quiet(leftMillis);
       return;
     }
-    String reason = requests.reasonToStopWaiting(callers);
+    hedging.heldByAnother(reply);
+    String reason = hedging.reasonToBypass();
+    if (reason == null) {
+      reason = requests.reasonToStopWaiting(callers);
+    }
     if (reason != null) {
       loadUnstored(reason, leftMillis);
       return;
@@ -665,7 +683,13 @@ public final class Flight<K, V> {
     state = State.WAITING;
     callers.startWaits(null);
     callers.awaitHolder();
-    watch.waitFor(leftMillis * 1_000_000L);
+    long untilTakeover = hedging.untilTakeover();
+    if (untilTakeover <= 0) {
+      acquire();
+    } else {
+      watch.waitFor(leftMillis * 1_000_000L);
+      watch.lookWithin(untilTakeover);
+    }
   }
 
   private void onMaxWait(Call<K, V> call) {
@@ -749,6 +773,7 @@ public final class Flight<K, V> {
 
   private void startLoad(@Nullable FillLease held) {
     callers.prune();
+    hedging.chooseLeader();
     watch.close();
     lease = held;
     if (held != null && !degradedLease) {
@@ -757,6 +782,10 @@ public final class Flight<K, V> {
     state = State.QUEUED;
     permits = new LoadPermits<>(this, cache, key, callers, serial);
     permits.request(table.bulkhead, background);
+  }
+
+  void onQueued() {
+    hedging.queued(degradedLease ? null : lease);
   }
 
   /** Ends the flight, and gives its lease back, if nobody is left who needs its load. */
@@ -838,6 +867,7 @@ public final class Flight<K, V> {
       timeouts.loadStarted(load, sponsor);
     }
     callers.startWaits(sponsor);
+    hedging.started(load, degradedLease ? null : lease);
     startTimer(config.maxLoadTime().toNanos(), () -> serial.execute(() -> onMaxLoadTime(load)));
   }
 
@@ -890,8 +920,24 @@ public final class Flight<K, V> {
     }
     endLoad(false);
     leaveAdmission();
+    hedging.close();
     table.remove(key, this);
     state = State.ABANDONED;
+  }
+
+  /** Completes the future once nobody in this process waits for the load of another caller. */
+  void whenUnawaited(LoadAttempt<K, V> load, CompletableFuture<Boolean> unawaited) {
+    serial.execute(
+        () -> {
+          if (attempt == load
+              && state == State.LOADING
+              && hedging.isAwaited(requireNonNull(load.sponsor))) {
+            // Callers that leave tell nobody.
+            engine.schedule(() -> whenUnawaited(load, unawaited), AWAITED_CHECK_NANOS);
+          } else {
+            unawaited.complete(true);
+          }
+        });
   }
 
   /** Lets others load if a value that is ready has not been offered to the store by then. */
@@ -932,6 +978,7 @@ public final class Flight<K, V> {
   /** Returns whether a fill was sent. */
   private boolean useResult(LoadAttempt<K, V> load) {
     cancelTimer();
+    hedging.stop();
     leaveAdmission();
     requireNonNull(permits).end(false);
     LoadRun<K, V> run = load.run();
@@ -957,8 +1004,14 @@ public final class Flight<K, V> {
     if (localOnly || outage) {
       load.keepForOutage();
     }
+    if (!load.run().isSkipped()) {
+      table.waiting.storable(key);
+    }
     FillLease held = lease;
     FillRequest fill = held == null ? null : load.fillRequest(held);
+    if (fill == null) {
+      hedging.loaded(load, null);
+    }
     if (held != null && fill != null) {
       if (!degradedLease && state == State.LOADING) {
         table.leases.leaseEnded(key, held.leaseMillis(), held.renewals(), held.ranOut());
@@ -974,6 +1027,7 @@ public final class Flight<K, V> {
                     if (outcome == null || outcome == FillOutcome.REFUSED) {
                       load.keepForOutage();
                     }
+                    hedging.loaded(load, outcome);
                     settle(
                         load, FillWriter.isProof(outcome) && load.mayShare(fill, requests.markers));
                     load.settled.complete(outcome);
@@ -1013,6 +1067,7 @@ public final class Flight<K, V> {
   private void onLeaderInterrupted(@Nullable Call<K, V> by, Throwable failure) {
     dropLease(0);
     attempt = null;
+    hedging.leaderLeft();
     if (by == null) {
       background = null;
     } else if (callers.remove(by)) {
@@ -1072,22 +1127,28 @@ public final class Flight<K, V> {
     lease = null;
     List<Call<K, V>> served = new ArrayList<>(callers.covered());
     List<Call<K, V>> again = new ArrayList<>();
-
+    // A call that has moved here from another flight may be older than this load.
+    Predicate<Call<K, V>> current =
+        call ->
+            call.startNanos - load.startNanos < 0
+                || call.inProcess
+                || (localOnly && call.storeFailed && load.isCurrent());
     for (Call<K, V> call : callers.late()) {
-      boolean shares =
-          (proven && call.beforeFill)
-              || call.inProcess
-              || (localOnly && call.storeFailed && load.isCurrent())
-              || isPrivate(load);
+      boolean shares = (proven && call.beforeFill) || current.test(call) || isPrivate(load);
       (shares ? served : again).add(call);
     }
+    List<Call<K, V>> former = hedging.formerWaiters(call -> proven || current.test(call));
     finish();
     for (Call<K, V> call : served) {
       deliver(load, call);
     }
+    if (!isPrivate(load)) {
+      former.forEach(call -> table.share(call, load.result(), () -> {}));
+    }
     for (Call<K, V> call : again) {
       call.storeFailed |= localOnly;
       call.missExpected = load.run().isSkipped();
+      call.awaitedLoads++;
     }
     startOver(again);
   }
@@ -1102,6 +1163,7 @@ public final class Flight<K, V> {
     if (call == load.sponsor) {
       call.answer(LoadedValue.lookup(load.run().value()));
     } else if (isPrivate(load)) {
+      table.waiting.unshareable(key);
       table.loadAlone(call, Mode.PRIVATE);
     } else {
       table.share(call, load.result());
@@ -1176,6 +1238,7 @@ public final class Flight<K, V> {
     state = State.DONE;
     List<Call<K, V>> all = callers.all();
     callers.clear();
+    hedging.close();
     watch.close();
     cancelTimer();
     return all;

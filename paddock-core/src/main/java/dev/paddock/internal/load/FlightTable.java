@@ -6,6 +6,7 @@ package dev.paddock.internal.load;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.Loader;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.entry.EntryCoder;
@@ -14,6 +15,7 @@ import dev.paddock.internal.limit.LoadGate;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,7 @@ public final class FlightTable<K, V> {
   private static final int MAX_QUEUED_REFRESHES = 10_000;
   private static final int MAX_LOADER_THREADS = 256;
 
+  public final WaitPolicy waiting;
   final CacheParts<K, V> cache;
   final ReadCallbacks<K, V> reads;
   final Fallbacks<K, V> fallbacks;
@@ -55,6 +58,7 @@ public final class FlightTable<K, V> {
   public FlightTable(CacheParts<K, V> cache, LoadGate gate, ReadCallbacks<K, V> reads) {
     this.cache = cache;
     this.reads = reads;
+    this.waiting = new WaitPolicy(cache);
     this.fallbacks = new Fallbacks<>(cache, reads);
     this.leases = new LeaseSizing(cache.engine().env(), cache.engine().events(), cache.config());
     this.writer = new FillWriter(cache, leases);
@@ -77,6 +81,27 @@ public final class FlightTable<K, V> {
    * @param missing whether a read has just found nothing
    */
   public void enter(List<Call<K, V>> calls, boolean missing) {
+    List<Call<K, V>> sharing = calls;
+    if (waiting.isOn()) {
+      sharing = new ArrayList<>(calls.size());
+      for (Call<K, V> call : calls) {
+        if (!waiting.arrives(call)) {
+          sharing.add(call);
+        } else if (beginOrFind(List.of(call), missing) != null) {
+          // One call at a time asks for the lease, so that a result can be stored again.
+          waiting.report(call, Cause.BYPASSED);
+          loadPrivately(call);
+        }
+      }
+    }
+    Flight<K, V> running = sharing.isEmpty() ? null : beginOrFind(sharing, missing);
+    if (running != null) {
+      sharing.forEach(running::join);
+    }
+  }
+
+  /** Starts a flight for the calls, or returns the one that their key already has. */
+  private @Nullable Flight<K, V> beginOrFind(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
     Map<StoreKey, Flight<K, V>> flights = calls.get(0).inProcess ? inProcess : joinable;
     Flight<K, V> running = flights.get(key);
@@ -88,10 +113,9 @@ public final class FlightTable<K, V> {
       running = flights.putIfAbsent(key, flight);
       if (running == null) {
         begin(flight, calls, null);
-        return;
       }
     }
-    calls.forEach(running::join);
+    return running;
   }
 
   /**
@@ -138,6 +162,11 @@ public final class FlightTable<K, V> {
   /** Lets a call load by itself, within the load limits. Nothing is shared or stored. */
   public void loadPrivately(Call<K, V> call) {
     loadAlone(call, Flight.Mode.PRIVATE);
+  }
+
+  /** Starts one load for several calls. Nobody can join it, and nothing is stored. */
+  void loadTogether(List<Call<K, V>> calls) {
+    begin(newFlight(calls.get(0).storeKey, Flight.Mode.PRIVATE, null), calls, null);
   }
 
   /** Starts a flight for one caller that nobody can join. */
@@ -228,6 +257,10 @@ public final class FlightTable<K, V> {
 
   /** Answers with another caller's value, or with a copy of it. */
   void share(Call<K, V> call, LoadedValue<V> loaded) {
+    share(call, loaded, () -> loadAlone(call, Flight.Mode.PRIVATE));
+  }
+
+  void share(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
     if (!cache.config().copyValues() || loaded.value() == null) {
       call.answer(LoadedValue.lookup(loaded.value()));
       return;
@@ -237,7 +270,7 @@ public final class FlightTable<K, V> {
         () -> {
           V copy = payload == null ? null : cache.coder().copy(payload);
           if (copy == null) {
-            loadAlone(call, Flight.Mode.PRIVATE);
+            ifNotCopied.run();
           } else {
             call.answerHere(LoadedValue.lookup(copy));
           }

@@ -115,6 +115,21 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
+  public CompletableFuture<?> giveUp() {
+    if (ended.compareAndSet(false, true)) {
+      run.giveUp();
+    }
+    return attempt.settled;
+  }
+
+  @Override
+  public CompletableFuture<?> unawaited() {
+    CompletableFuture<Boolean> unawaited = new CompletableFuture<>();
+    attempt.flight.whenUnawaited(attempt, unawaited);
+    return unawaited;
+  }
+
+  @Override
   public void defer(Duration delay) {
     run.releasePermit();
     attempt.flight.standAsideAfter(attempt, delay.toNanos());

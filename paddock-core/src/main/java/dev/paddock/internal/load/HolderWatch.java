@@ -43,6 +43,7 @@ final class HolderWatch {
   private @Nullable HintSubscription subscription;
   private long pollNanos = FIRST_POLL_NANOS;
   private Environment.@Nullable Timer timer;
+  private long lookNanos;
 
   /**
    * Makes a watch that does nothing yet.
@@ -95,8 +96,20 @@ final class HolderWatch {
     pollNanos = Math.min(pollNanos * 2, MAX_POLL_NANOS);
     // Spread, so that not every waiting process asks at the same moment.
     long takeover = leftNanos + 1_000_000L + (long) (TAKEOVER_SPREAD_NANOS * engine.randomUnit());
+    lookIn(Math.min(poll, takeover));
+  }
+
+  /** Brings the next look forward, if it would come later than this. */
+  void lookWithin(long nanos) {
+    if (waiting && nanos < lookNanos - engine.env().nanoTime()) {
+      lookIn(Math.max(0, nanos));
+    }
+  }
+
+  private void lookIn(long nanos) {
     cancelTimer();
-    timer = engine.env().schedule(() -> turn.accept(this::onTimer), Math.min(poll, takeover));
+    lookNanos = engine.env().nanoTime() + nanos;
+    timer = engine.env().schedule(() -> turn.accept(this::onTimer), nanos);
   }
 
   private void onTimer() {

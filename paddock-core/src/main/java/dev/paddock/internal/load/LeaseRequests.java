@@ -74,6 +74,7 @@ final class LeaseRequests<K, V> {
       List<Call<K, V>> calls,
       @Nullable StoredEntry early,
       boolean degraded,
+      Hedging.Bid bid,
       Consumer<@Nullable AcquireReply> then) {
     AcquireRequest.Mode mode =
         early == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
@@ -103,7 +104,10 @@ final class LeaseRequests<K, V> {
             mode,
             degraded,
             seen,
-            gateway.timeoutMillis() + queueMillis);
+            gateway.timeoutMillis() + queueMillis,
+            bid.note(),
+            bid.epoch(),
+            bid.seq());
     gateway.ask(
         table.cache.config().name(),
         "GET_OR_ACQUIRE",
@@ -164,8 +168,11 @@ final class LeaseRequests<K, V> {
   }
 
   void observe(AcquireReply reply) {
-    // A new holder before the last lease ran out: that one gave up, it did not die.
-    if (reply.epoch() == holderEpoch && reply.seq() > holderSeq && holderLeftNanos() > 0) {
+    // A new holder before the last lease ran out: that one gave up, unless this one hedges it.
+    if (reply.epoch() == holderEpoch
+        && reply.seq() > holderSeq
+        && holderLeftNanos() > 0
+        && LoadNote.decode(reply.note()).hedges() == 0) {
       releasesSeen++;
     }
     holderSeq = reply.seq();

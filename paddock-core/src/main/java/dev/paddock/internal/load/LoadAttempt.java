@@ -73,6 +73,7 @@ final class LoadAttempt<K, V> {
   @Nullable LoadPermits<K, V> permits;
   private @Nullable LoadRun<K, V> run;
   private boolean endReported;
+  private long loadNanos;
 
   /**
    * Starts the clock.
@@ -148,6 +149,7 @@ final class LoadAttempt<K, V> {
   private LoadRun<K, V> prepare(
       Call<K, V> call, Loader<K, V> loader, boolean leads, Runnable onEnd) {
     sponsor = call;
+    call.loads = true;
     leader = leads ? call : null;
     run =
         new LoadRun<>(
@@ -216,8 +218,14 @@ final class LoadAttempt<K, V> {
   void ended(LoadEnd end) {
     if (!endReported) {
       endReported = true;
-      cache.events().loadEnded(key, Duration.ofNanos(elapsedNanos()), end);
+      loadNanos = elapsedNanos();
+      cache.events().loadEnded(key, Duration.ofNanos(loadNanos), end);
     }
+  }
+
+  /** How long the load took until it {@link #ended}, without a wait for its transaction. */
+  long loadNanos() {
+    return loadNanos;
   }
 
   /** Whether this process knows of no invalidation since the load began. */

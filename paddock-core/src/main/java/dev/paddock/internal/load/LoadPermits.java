@@ -186,6 +186,7 @@ final class LoadPermits<K, V> {
     if (check == null) {
       queuedNanos = cache.engine().env().nanoTime();
       scheduleCheck();
+      flight.onQueued();
     }
     callers.startWaits(null);
   }

@@ -129,7 +129,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
                 end(null, unwrapped(error));
               }
             });
-      } else if (loader instanceof ClaimCall.Claimant) {
+      } else if (loader instanceof ClaimCall.Handover) {
         loader.load(key, this);
       } else {
         end(loader.load(key, this), null);
@@ -142,7 +142,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     }
   }
 
-  /** Ends the run before anything was loaded, since nobody is left in whose context it could be. */
+  /** Ends the run without a result, because the caller in whose context it runs has left. */
   void giveUp() {
     givenUp = true;
     failure = new CancellationException("all callers left before the load started");
@@ -203,7 +203,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     return interrupted;
   }
 
-  /** Whether the loader never began. */
+  /** Whether its caller has left. */
   boolean isGivenUp() {
     return givenUp;
   }
@@ -217,7 +217,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
 
   static boolean isAsynchronous(Loader<?, ?> loader) {
     return loader instanceof AsyncLoader
-        || (loader instanceof ClaimCall.Claimant<?, ?> claimant && !claimant.blocking());
+        || (loader instanceof ClaimCall.Handover<?, ?> handover && !handover.blocking());
   }
 
   StoreKey storeKey() {

@@ -128,6 +128,12 @@ public final class LateStore implements FillStore {
   }
 
   @Override
+  public CompletionStage<ExtendOutcome> extend(
+      StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
+    return ask(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis, note));
+  }
+
+  @Override
   public CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis) {
     return ask(store -> store.release(key, owner, coolDownMillis, graceMillis));

@@ -339,6 +339,12 @@ public final class PaddockProperties {
     /** How long a caller waits for another caller's load: 0 to 1 day, max-load-time by default. */
     private @Nullable Duration maxWait;
 
+    /**
+     * Whether waiters may load beside a load that is overdue or of no use to them, true by default.
+     * Set it to false for strictly one load at a time.
+     */
+    private @Nullable Boolean adaptiveWaiting;
+
     /** What a caller gets after max-wait: fail or load-degraded, fail by default. */
     private @Nullable Otherwise otherwise;
 
@@ -543,6 +549,14 @@ public final class PaddockProperties {
     }
 
     /** Returns {@code otherwise}, or null if it is not set. */
+    public @Nullable Boolean getAdaptiveWaiting() {
+      return adaptiveWaiting;
+    }
+
+    public void setAdaptiveWaiting(@Nullable Boolean adaptiveWaiting) {
+      this.adaptiveWaiting = adaptiveWaiting;
+    }
+
     public @Nullable Otherwise getOtherwise() {
       return otherwise;
     }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.RawValues;
@@ -44,7 +45,7 @@ final class AdoptedNode {
   }
 
   Claim claim(String key) {
-    Claim claim = coordinator.claim(bytes(key), true, null, null);
+    Claim claim = coordinator.claim(bytes(key), true, null, Claimant.UNKNOWN);
     fleet.env.run();
     return claim;
   }

@@ -8,10 +8,12 @@ import static dev.paddock.engine.AdoptedNode.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.CacheBuilder;
 import dev.paddock.CacheEvent;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.testkit.RequestFate;
@@ -70,23 +72,78 @@ final class ClaimTest {
     AdoptedNode a = node("a");
     AdoptedNode b = node("b");
     fleet.redis.command("SET", "k", "broken");
-    Grant grant = a.granted(a.coordinator.claim(bytes("k"), true, bytes("broken"), null));
-    Claim other = b.coordinator.claim(bytes("k"), true, bytes("broken"), null);
+    Grant grant =
+        a.granted(a.coordinator.claim(bytes("k"), true, bytes("broken"), Claimant.UNKNOWN));
+    Claim other = b.coordinator.claim(bytes("k"), true, bytes("broken"), Claimant.UNKNOWN);
 
     assertThat(a.fill(grant, "good")).isEqualTo(Fill.STORED);
     assertThat(b.value(other)).isEqualTo("good");
   }
 
   @Test
-  void claim_withItsOwnMaxWait_failsThen() {
+  void claim_thatHasWaitedBefore_getsOnlyTheRestOfMaxWait() {
     AdoptedNode a = node("a");
     a.grant("k");
-    Claim impatient = a.coordinator.claim(bytes("k"), true, null, Duration.ofMillis(50));
+    long waited = a.cache.configuration().maxWait().minusMillis(50).toNanos();
+    Claim impatient =
+        a.coordinator.claim(bytes("k"), true, null, new Claimant(null, false, waited, false));
 
     fleet.advance(Duration.ofMillis(51));
 
     assertThatThrownBy(() -> impatient.answer().getNow(null))
         .hasCauseInstanceOf(FillTimeoutException.class);
+  }
+
+  @Test
+  void giveUp_passesTheLoadToTheNewestWaiter() {
+    AdoptedNode a = new AdoptedNode(fleet, "a", builder -> builder.adaptiveWaiting(true));
+    Grant first = a.grant("k");
+    Claim older = a.claim("k");
+    fleet.advance(Duration.ofMillis(10));
+    Claim newer = a.claim("k");
+
+    a.await(first.giveUp());
+    a.fill(a.granted(newer), "v");
+
+    assertThat(a.value(older)).isEqualTo("v");
+  }
+
+  @Test
+  void unawaited_completesWhenTheLastWaiterHasLeft() {
+    AdoptedNode a = node("a");
+    Grant grant = a.grant("k");
+    Claim waiter = a.claim("k");
+    var unawaited = grant.unawaited();
+    fleet.advance(SECOND);
+    assertThat(unawaited).isNotDone();
+
+    waiter.answer().cancel(false);
+    fleet.advance(SECOND);
+
+    assertThat(unawaited).isDone();
+  }
+
+  @Test
+  void hedgedClaim_isFencedByAnEviction_andOtherwiseBeatsTheOverdueLoad() {
+    AdoptedNode a = new AdoptedNode(fleet, "a", ClaimTest::adaptive);
+    AdoptedNode b = new AdoptedNode(fleet, "b", ClaimTest::adaptive);
+    Grant hung = a.grant("k");
+    Claim waiter = b.claim("k");
+    fleet.advance(Duration.ofSeconds(6));
+    assertThat(b.fill(b.granted(waiter), "new")).isEqualTo(Grant.Fill.STORED);
+    assertThat(a.fill(hung, "old")).isEqualTo(Grant.Fill.REFUSED);
+    assertThat(a.value(a.claim("k"))).isEqualTo("new");
+
+    a.grant("other");
+    Claim hedged = b.claim("other");
+    fleet.advance(Duration.ofSeconds(6));
+    Grant fenced = b.granted(hedged);
+    a.await(a.cache.invalidateAsync(bytes("other")));
+    assertThat(b.fill(fenced, "old")).isEqualTo(Grant.Fill.REFUSED);
+  }
+
+  private static CacheBuilder<Object, Object> adaptive(CacheBuilder<Object, Object> builder) {
+    return builder.adaptiveWaiting(true).maxWait(Duration.ofSeconds(30));
   }
 
   @Test
@@ -101,8 +158,8 @@ final class ClaimTest {
                   }
                 });
     AdoptedNode a = limitedToOneLoad();
-    first[0] = a.coordinator.claim(bytes("k"), true, null, null);
-    Claim second = a.coordinator.claim(bytes("k"), true, null, null);
+    first[0] = a.coordinator.claim(bytes("k"), true, null, Claimant.UNKNOWN);
+    Claim second = a.coordinator.claim(bytes("k"), true, null, Claimant.UNKNOWN);
 
     assertThat(a.fill(a.granted(second), "v")).isEqualTo(Fill.STORED);
     assertThat(first[0].answer()).isCancelled();
@@ -113,7 +170,7 @@ final class ClaimTest {
   void claim_withdrawnBeforeItsGrant_leavesNoLease() {
     AdoptedNode a = node("a");
 
-    a.coordinator.claim(bytes("k"), false, null, null).answer().cancel(false);
+    a.coordinator.claim(bytes("k"), false, null, Claimant.UNKNOWN).answer().cancel(false);
     fleet.env.run();
 
     assertThat(fleet.redis.snapshot()).isEmpty();
@@ -155,7 +212,7 @@ final class ClaimTest {
   @ValueSource(booleans = {true, false})
   void grantThatNeverEnds_keepsItsPermitOnlyIfAThreadIsRunningIt(boolean blocking) {
     AdoptedNode a = limitedToOneLoad();
-    a.granted(a.coordinator.claim(bytes("k"), blocking, null, null));
+    a.granted(a.coordinator.claim(bytes("k"), blocking, null, Claimant.UNKNOWN));
     Claim next = a.coordinator.acquirePermit(true);
 
     fleet.advance(Duration.ofMinutes(30));
@@ -245,7 +302,7 @@ final class ClaimTest {
   @ValueSource(booleans = {true, false})
   void close_failsWaitersAndLetsTheLoadEnd(boolean blocking) {
     AdoptedNode a = node("a");
-    Grant grant = a.granted(a.coordinator.claim(bytes("k"), blocking, null, null));
+    Grant grant = a.granted(a.coordinator.claim(bytes("k"), blocking, null, Claimant.UNKNOWN));
     Claim waiter = a.claim("k");
 
     a.node.close();

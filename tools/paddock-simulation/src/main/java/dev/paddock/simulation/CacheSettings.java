@@ -75,6 +75,7 @@ final class CacheSettings {
         drawNearCache();
       }
     }
+    option("adaptiveWaiting", true, CacheBuilder::adaptiveWaiting);
   }
 
   private <T> boolean option(

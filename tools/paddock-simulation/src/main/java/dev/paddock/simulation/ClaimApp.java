@@ -16,6 +16,7 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
@@ -100,8 +101,13 @@ final class ClaimApp {
   }
 
   private CompletableFuture<Boolean> claim(String key, long start) {
-    Duration maxWait = random.nextInt(8) == 0 ? world.draws.zeroOrMillis(1, 300) : null;
-    Claim claim = coordinator.claim(bytes(key), random.nextBoolean(), null, maxWait);
+    Claimant claimant =
+        new Claimant(
+            random.nextInt(8) == 0 ? "another method" : "the method",
+            random.nextInt(3) == 0,
+            random.nextInt(8) == 0 ? world.draws.zeroOrMillis(1, 6_000).toNanos() : 0,
+            random.nextInt(40) == 0);
+    Claim claim = coordinator.claim(bytes(key), random.nextBoolean(), null, claimant);
     if (random.nextInt(12) == 0) {
       pause(3).thenRun(() -> claim.answer().cancel(false));
     }
@@ -165,6 +171,7 @@ final class ClaimApp {
     }
     return switch (random.nextInt(10)) {
       case 0 -> done(load.grant.skip("vetoed"));
+      case 3 -> random.nextBoolean() ? done(load.grant.giveUp()) : fill(load);
       case 1, 2 -> {
         load.grant.defer(COMMIT_WAIT);
         yield pause(400)

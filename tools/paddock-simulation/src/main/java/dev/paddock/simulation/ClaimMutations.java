@@ -24,6 +24,18 @@ final class ClaimMutations {
   static List<Mutation> all() {
     return List.of(
         of(
+            "takeover-of-any-lease",
+            "a waiter takes over a lease other than the one that is overdue",
+            REDIS + "get_or_acquire.lua",
+            "sub(bid, 18) == record.epoch .. decimal(holder_seq, 10)",
+            "#bid > 17"),
+        of(
+            "hedges-do-not-double",
+            "hedged loads follow each other at a fixed interval",
+            "paddock-core/src/main/java/dev/paddock/internal/load/WaitPolicy.java",
+            "(millis << load.hedges()) + later",
+            "millis + later"),
+        of(
             "replay-ignores-later-put",
             "an eviction or its replay deletes although a put has begun since",
             LEDGER,

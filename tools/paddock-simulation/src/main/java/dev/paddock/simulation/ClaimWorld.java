@@ -51,6 +51,7 @@ final class ClaimWorld extends FleetWorld {
   private final double backgroundShare;
   private final double ownChangeShare;
   private final long optionSeed;
+  private final Map<String, HedgeRules> hedges = new LinkedHashMap<>();
 
   /** By connection name, those that have ended included. */
   private final Map<String, ClaimApp> apps = new LinkedHashMap<>();
@@ -98,6 +99,9 @@ final class ClaimWorld extends FleetWorld {
     }
     if (has(10)) {
       builder.maxQueuedInvalidations(has(11) ? 1 : 2);
+    }
+    if (has(12) || has(13)) {
+      builder.adaptiveWaiting(true);
     }
     apps.put(pod.client, new ClaimApp(this, pod, RawValues.build(builder)));
   }
@@ -202,6 +206,9 @@ final class ClaimWorld extends FleetWorld {
       String name = Texts.name(request);
       String key = Texts.text(request.keys().get(0));
       String after = stored(request);
+      if (error == null) {
+        hedges.computeIfAbsent(key, any -> new HedgeRules(ClaimWorld.this)).after(request, reply);
+      }
       if (error != null) {
         if (name.equals("ADOPTED_DELETE")) {
           refused.add(request.client());

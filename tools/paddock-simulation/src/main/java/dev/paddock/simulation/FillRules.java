@@ -34,6 +34,7 @@ final class FillRules {
   private final StoreKey value;
   private final StoreKey record;
   private final boolean adopted;
+  private final HedgeRules hedges;
 
   /** Adopted values have no header: which fill brought each, and what was there at each grant. */
   private final Map<String, Header> adoptedHeaders = new HashMap<>();
@@ -60,6 +61,7 @@ final class FillRules {
   FillRules(World world, InMemoryRedis server, StoreKey value, StoreKey record, boolean adopted) {
     this.adopted = adopted;
     this.world = world;
+    this.hedges = new HedgeRules(world);
     this.server = server;
     this.value = value;
     this.record = record;
@@ -177,6 +179,9 @@ final class FillRules {
           Invariant.I7,
           name + " left the lease record with a TTL of " + recordAfter.ttlMillis() + " ms");
     }
+    if (error == null) {
+      hedges.after(request, reply);
+    }
     switch (name) {
       case "GET_OR_ACQUIRE" -> acquired(request, words, now, recordAfter);
       case "FILL" -> filled(request, words, recordAfter);
@@ -205,7 +210,7 @@ final class FillRules {
     String owner = Texts.arg(request, 0).substring(0, 32);
     String status = words.get(0);
     boolean granting = status.equals("GRANTED") || status.equals("STALE_GRANTED");
-    if (isHeld(now) && !owner.equals(holder)) {
+    if (isHeld(now) && !owner.equals(holder) && !(granting && HedgeRules.isTakeover(request))) {
       if (granting) {
         world.violate(
             Invariant.I10,

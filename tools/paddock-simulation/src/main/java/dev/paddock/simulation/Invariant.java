@@ -27,7 +27,8 @@ enum Invariant {
   I19("the source never runs more loads than the fleet-wide limit while no permit is lost"),
   I20("a load limit wastes no permits, starves nobody and does not deadlock"),
   I21("a minimum hold ends on time, and wakes its waiters"),
-  I22("a put is sent, and no earlier write, replay or fill removes it");
+  I22("a put is sent, and no earlier write, replay or fill removes it"),
+  I23("a load is hedged only when it is overdue, by one waiter, at doubling intervals");
 
   private final String text;
 

@@ -159,8 +159,8 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "a load is granted in the pause after a failure",
             REDIS + "get_or_acquire.lua",
             Worlds.CACHE,
-            "if record.live then",
-            "if record.live and record.owner ~= NOBODY then"),
+            "if record.live and not takes_over then",
+            "if record.live and not takes_over and record.owner ~= NOBODY then"),
         of(
             "degraded-without-limit",
             "whoever asks gets a degraded load",

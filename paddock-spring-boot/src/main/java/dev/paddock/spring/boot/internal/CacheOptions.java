@@ -95,6 +95,11 @@ public final class CacheOptions {
               (b, value) -> b.maxWait(value),
               c -> c.maxWait()),
           new Option<>(
+              "adaptive-waiting",
+              CacheSettings::getAdaptiveWaiting,
+              (b, value) -> b.adaptiveWaiting(value),
+              c -> c.adaptiveWaiting()),
+          new Option<>(
               "otherwise",
               CacheSettings::getOtherwise,
               (b, choice) ->

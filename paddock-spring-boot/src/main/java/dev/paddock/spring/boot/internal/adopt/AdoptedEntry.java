@@ -10,6 +10,7 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
@@ -91,9 +92,9 @@ public final class AdoptedEntry implements ProtectedEntry {
     return granted == null ? null : granted.grant();
   }
 
-  private Claim claim(boolean blocking, @Nullable Duration patience) {
+  private Claim claim(boolean blocking, Claimant claimant) {
     if (inProcess) {
-      return read.cache().coordinator().claimInProcess(read.key(), blocking);
+      return read.cache().coordinator().claimInProcess(read.key(), blocking, claimant);
     }
     return read.cache()
         .coordinator()
@@ -101,21 +102,21 @@ public final class AdoptedEntry implements ProtectedEntry {
             read.writer().engineKey(read.key()),
             blocking,
             isUnambiguous() ? unreadable : null,
-            patience);
+            claimant);
   }
 
   @Override
-  public @Nullable Object get(Supplier<@Nullable Object> loader, @Nullable Duration patience) {
+  public @Nullable Object get(Supplier<@Nullable Object> loader, Claimant claimant) {
     CompletableFuture<Claim.Answer> answer;
     boolean timedOut;
     try (CallerThread thread = read.writer().route().onCaller()) {
-      answer = claim(true, patience).answer();
+      answer = claim(true, claimant).answer();
       thread.sendUntil(() -> background || answer.isDone());
       timedOut = thread.outage() != null;
     }
     Permits.await(answer);
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
-      return answer(answer, patience);
+      return answer(answer);
     }
     AdoptedLoad mine = new AdoptedLoad(read, grant, background, true, timedOut || skipsPut);
     load = mine;
@@ -132,17 +133,20 @@ public final class AdoptedEntry implements ProtectedEntry {
       failure = e;
       throw e;
     } finally {
+      if (failure instanceof Outcome.Failure && Thread.currentThread().isInterrupted()) {
+        grant.giveUp();
+      }
       mine.finish(failure).join();
     }
   }
 
   @Override
   public CompletableFuture<@Nullable Object> retrieve(
-      Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience) {
+      Supplier<CompletableFuture<@Nullable Object>> loader, Claimant claimant) {
     Claim claim;
     CallerThread thread = read.writer().route().onCaller();
     try (thread) {
-      claim = claim(false, patience);
+      claim = claim(false, claimant);
     }
     CompletableFuture<Claim.Answer> answer = claim.answer();
     boolean here = Thread.currentThread().equals(callerThread);
@@ -156,8 +160,7 @@ public final class AdoptedEntry implements ProtectedEntry {
                 (found, failure) ->
                     found instanceof Grant grant
                         ? load(grant, loader)
-                        : CompletableFuture.<@Nullable Object>completedFuture(
-                            answer(answer, patience)),
+                        : CompletableFuture.<@Nullable Object>completedFuture(answer(answer)),
                 here && answer.isDone() ? Runnable::run : read.cache().coordinator().executor())
             .thenCompose(loaded -> loaded)
             .copy();
@@ -172,7 +175,14 @@ public final class AdoptedEntry implements ProtectedEntry {
     load = mine;
     CompletableFuture<@Nullable Object> loaded = Workers.start(loader);
     return loaded
-        .handle((value, failure) -> mine.finish(failure == null ? null : Workers.unwrap(failure)))
+        .handle(
+            (value, failure) -> {
+              Throwable cause = failure == null ? null : Workers.unwrap(failure);
+              if (cause != null && Outcome.isCancellation(cause)) {
+                grant.giveUp();
+              }
+              return mine.finish(cause);
+            })
         .thenCompose(
             finished ->
                 finished.handleAsync(
@@ -198,13 +208,12 @@ public final class AdoptedEntry implements ProtectedEntry {
     return value == null || Arrays.equals(value, unreadable) ? null : decoder.apply(value);
   }
 
-  private @Nullable Object answer(
-      CompletableFuture<Claim.Answer> ended, @Nullable Duration patience) {
+  private @Nullable Object answer(CompletableFuture<Claim.Answer> ended) {
     Claim.Answer answer;
     try {
       answer = ended.join();
     } catch (CompletionException | CancellationException e) {
-      throw translate(Workers.unwrap(e), patience != null);
+      throw translate(Workers.unwrap(e));
     }
     if (answer instanceof Claim.Value value) {
       Cache.ValueWrapper found = isUnambiguous() ? decoder.apply(value.bytes()) : readAgain();
@@ -219,15 +228,21 @@ public final class AdoptedEntry implements ProtectedEntry {
   }
 
   /** Paddock's own exceptions reach only applications that have configured what causes them. */
-  private RuntimeException translate(Throwable failure, boolean impatient) {
+  private RuntimeException translate(Throwable failure) {
     if (failure.getCause() instanceof Outcome.Failure failed) {
       return failed;
     }
     boolean configured =
         (failure instanceof TooManyLoadsException && configuration().loadLimit() != null)
-            || (failure instanceof FillTimeoutException && (impatient || read.cache().hasMaxWait()))
+            || (failure instanceof FillTimeoutException && read.cache().hasMaxWait())
             || (failure instanceof LoadFailedException && !configuration().coolDown().isZero());
-    return configured ? (RuntimeException) failure : new UnstoredResult(null);
+    if (configured) {
+      return (RuntimeException) failure;
+    }
+    // An interrupted caller runs its method with the flag set, and must not take the lease for
+    // that.
+    return new UnstoredResult(
+        failure instanceof CancellationException ? Outcome.UNAVAILABLE : Outcome.UNANSWERED);
   }
 
   @Override

@@ -23,6 +23,7 @@ public final class AdoptedOptions {
       Set.of(
           "max-wait",
           "otherwise",
+          "adaptive-waiting",
           "lease-time",
           "lease-floor",
           "lease-cap",
@@ -62,6 +63,9 @@ public final class AdoptedOptions {
     CacheOptions.apply(name, properties, builder, NAMES);
     if (!hasMaxWait()) {
       builder.maxWait(get(CacheSettings::getMaxLoadTime).orElse(MAX_LOAD_TIME));
+    }
+    if (get(CacheSettings::getAdaptiveWaiting).isEmpty()) {
+      builder.adaptiveWaiting(true);
     }
     if (get(CacheSettings::getCoolDown).isEmpty()) {
       builder.coolDown(Duration.ZERO);

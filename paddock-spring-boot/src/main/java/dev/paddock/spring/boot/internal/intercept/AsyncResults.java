@@ -139,7 +139,7 @@ final class AsyncResults {
     result.whenComplete(
         (value, failure) -> {
           if (result.isCancelled()) {
-            load.cancelled().complete(true);
+            load.cancel();
           }
         });
     return result;

@@ -160,7 +160,7 @@ public final class CachedCall implements CacheOperationInvoker {
   private void addNative(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
     NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
     if (ResultKind.of(method) != ResultKind.BLOCKING) {
-      entry.prepareAsync(caller());
+      entry.prepareAsync();
       captureContext();
     } else if (entry.loadsElsewhere()) {
       captureContext();

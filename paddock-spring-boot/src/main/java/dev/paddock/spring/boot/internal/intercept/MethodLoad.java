@@ -6,6 +6,8 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.CallerContext;
@@ -15,6 +17,7 @@ import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -55,9 +58,26 @@ final class MethodLoad {
     this.context = context;
   }
 
-  /** Completed when the caller no longer wants the result. */
+  /** Completes when nobody wants the result any longer. */
   CompletableFuture<Boolean> cancelled() {
     return cancelled;
+  }
+
+  /** The caller has left. Its load goes on for those who await it, unless it needs the caller. */
+  @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+  void cancel() {
+    List<CompletableFuture<?>> unawaited = new ArrayList<>();
+    Executor executor = Runnable::run;
+    for (Target target : targets) {
+      Grant grant = target.entry.grant();
+      // A reactive transaction ends with its subscriber.
+      if (grant != null && !caller.claimant().holdsConnection()) {
+        unawaited.add(grant.unawaited());
+        executor = Coordinator.of(target.entry.engine()).executor();
+      }
+    }
+    CompletableFuture<?> all = CompletableFuture.allOf(unawaited.toArray(CompletableFuture[]::new));
+    all.thenRunAsync(() -> cancelled.complete(true), all.isDone() ? Runnable::run : executor);
   }
 
   @Nullable Object get(Supplier<@Nullable Object> method) {

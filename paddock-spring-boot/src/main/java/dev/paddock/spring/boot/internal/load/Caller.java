@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.load;
 
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.spring.boot.internal.ResultKind;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Map;
@@ -18,7 +20,7 @@ import org.springframework.util.ReflectionUtils;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
-/** What is known about a call, for deciding whether it may use another call's uncached outcome. */
+/** What is known about a call: what it holds, and whose uncached outcome it may use. */
 public final class Caller {
   private static final String SECURITY = "org.springframework.security.";
   public static final String HOLDER = SECURITY + "core.context.SecurityContextHolder";
@@ -33,8 +35,7 @@ public final class Caller {
   private final Object method;
   private final @Nullable Object[] args;
   private final long startNanos = System.nanoTime();
-  private final boolean inTransaction =
-      TransactionSynchronizationManager.isActualTransactionActive();
+  private final boolean holdsConnection;
   private final boolean vetoable;
   private final boolean mayHaveWritten;
   private final @Nullable Object user;
@@ -50,6 +51,9 @@ public final class Caller {
         method,
         args,
         vetoable,
+        // An asynchronous method does not run on this thread after a wait.
+        !(method instanceof Method cached && ResultKind.of(cached) != ResultKind.BLOCKING)
+            && HeldConnections.onThisThread(),
         TransactionSynchronizationManager.isActualTransactionActive()
             && !TransactionSynchronizationManager.isCurrentTransactionReadOnly(),
         SECURITY_CONTEXT == null || !vetoable
@@ -61,11 +65,13 @@ public final class Caller {
       Object method,
       @Nullable Object[] args,
       boolean vetoable,
+      boolean holdsConnection,
       boolean mayHaveWritten,
       @Nullable Object user) {
     this.method = method;
     this.args = args;
     this.vetoable = vetoable;
+    this.holdsConnection = holdsConnection;
     this.mayHaveWritten = mayHaveWritten;
     this.user = user;
   }
@@ -100,6 +106,7 @@ public final class Caller {
         method,
         args,
         vetoable,
+        context.hasKey(TransactionContext.class),
         mayHaveWritten || context.hasKey(TransactionContext.class),
         subscriber);
   }
@@ -122,9 +129,13 @@ public final class Caller {
             || isSecurityType(type.getSuperclass()));
   }
 
-  /** Whether this caller holds a database connection, and the other still has to get one. */
-  boolean mayStarve(Caller other) {
-    return inTransaction && !other.inTransaction;
+  /** Describes this call to the engine. */
+  public Claimant claimant() {
+    return new Claimant(
+        method instanceof Method ? method : null,
+        holdsConnection,
+        System.nanoTime() - startNanos,
+        false);
   }
 
   boolean isVetoable() {
@@ -135,15 +146,11 @@ public final class Caller {
     return startNanos - nanos < 0;
   }
 
-  boolean callsSameMethodAs(Caller other) {
-    return method.equals(other.method);
-  }
-
   /** A read-write transaction sees its own changes, so its calls are like no others. */
   boolean asksSameAs(Caller other) {
     return !mayHaveWritten
         && !other.mayHaveWritten
-        && callsSameMethodAs(other)
+        && method.equals(other.method)
         && Arrays.deepEquals(args, other.args);
   }
 

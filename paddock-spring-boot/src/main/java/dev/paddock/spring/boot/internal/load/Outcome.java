@@ -28,6 +28,9 @@ public final class Outcome {
   /** In an {@link UnstoredResult}: asking the cache again is pointless. */
   public static final Object UNAVAILABLE = new Object();
 
+  /** In an {@link UnstoredResult}: the wait ended without any load's result. */
+  public static final Object UNANSWERED = new Object();
+
   /** The latest outcome per key hash. A collision only costs loads. */
   private static final AtomicReferenceArray<Trace> RECENT = new AtomicReferenceArray<>(1024);
 
@@ -97,6 +100,12 @@ public final class Outcome {
       return outcome;
     }
     return thrown instanceof Failure failed ? failed.outcome : null;
+  }
+
+  /** Whether a loader ended this way because its caller cancelled it. */
+  public static boolean isCancellation(Throwable thrown) {
+    Outcome outcome = in(thrown);
+    return outcome != null && outcome.isCancellation();
   }
 
   /** Strips Spring's wrappers from a method's exception. */

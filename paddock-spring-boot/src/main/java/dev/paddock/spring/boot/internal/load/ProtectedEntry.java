@@ -7,8 +7,8 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CacheConfiguration;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,16 +33,12 @@ public interface ProtectedEntry {
     return null;
   }
 
-  /**
-   * Returns the cached value, the value of another caller's load, or that of the given loader.
-   *
-   * @param patience if not null, how long to wait at most for another caller's load
-   */
-  @Nullable Object get(Supplier<@Nullable Object> loader, @Nullable Duration patience);
+  /** Returns the cached value, the value of another caller's load, or that of the given loader. */
+  @Nullable Object get(Supplier<@Nullable Object> loader, Claimant claimant);
 
   /** The asynchronous form of {@link #get}. Cancelling the result stops waiting. */
   CompletableFuture<@Nullable Object> retrieve(
-      Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience);
+      Supplier<CompletableFuture<@Nullable Object>> loader, Claimant claimant);
 
   /** Runs Spring's put for a value that was loaded under this entry's lease, or this thread's. */
   void store(Runnable put);

@@ -4,18 +4,14 @@
  */
 package dev.paddock.spring.boot.internal.load;
 
-import dev.paddock.CacheConfiguration;
-import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadLimit;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.Workers;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -23,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrapper;
 import org.springframework.cache.support.SimpleValueWrapper;
-import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
  * One caller's load of one key. The caller runs its method under the lease or waits for another
@@ -33,13 +28,7 @@ import org.springframework.util.ConcurrentReferenceHashMap;
 public final class SharedLoad {
   private static final int ATTEMPTS = 2;
 
-  /** How long to wait for a load that may in turn be waiting for this call or its connection. */
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
-
   private static final ThreadLocal<@Nullable SharedLoad> CURRENT = new ThreadLocal<>();
-
-  /** Held softly, because an asynchronous method may never complete. */
-  private static final Map<Object, SharedLoad> RUNNING = new ConcurrentReferenceHashMap<>();
 
   private final ProtectedEntry entry;
   private final Caller caller;
@@ -47,15 +36,8 @@ public final class SharedLoad {
   private final Predicate<@Nullable Object> cacheable;
   private final Consumer<@Nullable Object> put;
 
-  /** Set while a call of another method runs beside this load, in case it is nested in it. */
-  private final AtomicBoolean bypassed = new AtomicBoolean();
-
-  private @Nullable SharedLoad suspect;
-  private Runnable endBypass = () -> {};
   private int attempts;
-
-  /** Set if the load that holds the key may be waiting for this call, and so for its permit. */
-  private boolean skipsLimit;
+  private boolean sharingFailed;
 
   private volatile Executor scope;
   private volatile boolean running;
@@ -112,7 +94,7 @@ public final class SharedLoad {
     }
     while (attempts < ATTEMPTS) {
       try {
-        return entry.get(() -> run(method), patience());
+        return entry.get(() -> run(method), claimant());
       } catch (RuntimeException e) {
         Cache.ValueWrapper answer = recover(e);
         if (answer != null) {
@@ -124,12 +106,7 @@ public final class SharedLoad {
   }
 
   public @Nullable Object getUncached(Supplier<@Nullable Object> method) {
-    try {
-      return Permits.<@Nullable Object>call(
-          skipsLimit ? null : entry.engine(), () -> uncached(method));
-    } finally {
-      endBypass.run();
-    }
+    return Permits.<@Nullable Object>call(entry.engine(), () -> uncached(method));
   }
 
   public CompletableFuture<@Nullable Object> retrieve(
@@ -142,19 +119,14 @@ public final class SharedLoad {
     }
     if (attempts >= ATTEMPTS) {
       return Permits.within(
-              scope,
-              () ->
-                  Permits.start(
-                      skipsLimit ? null : entry.engine(),
-                      () -> context.call(() -> uncached(method))))
-          .whenComplete((value, failure) -> endBypass.run());
+          scope, () -> Permits.start(entry.engine(), () -> context.call(() -> uncached(method))));
     }
     CompletableFuture<@Nullable Object> attempt =
         Workers.start(
             () ->
                 Permits.within(
                     scope,
-                    () -> entry.retrieve(() -> context.call(() -> start(method)), patience())));
+                    () -> entry.retrieve(() -> context.call(() -> start(method)), claimant())));
     cancelled.thenRun(() -> attempt.cancel(false));
     return attempt.exceptionallyCompose(
         failure -> {
@@ -203,12 +175,10 @@ public final class SharedLoad {
     running = true;
     Grant grant = entry.grant();
     scope = grant == null ? LoadLimit.currentScope() : grant.scope();
-    RUNNING.put(entry.id(), this);
   }
 
   private @Nullable Object end(@Nullable Object value, @Nullable Throwable thrown) {
     running = false;
-    RUNNING.remove(entry.id(), this);
     Throwable failure = thrown;
     try {
       if (failure == null && cacheable.test(value)) {
@@ -234,23 +204,15 @@ public final class SharedLoad {
     if (mine != null) {
       return new SimpleValueWrapper(mine.get());
     }
-    SharedLoad holder = suspect;
-    if (holder != null && thrown instanceof FillTimeoutException) {
-      if (caller.mayStarve(holder.caller)) {
-        attempts = ATTEMPTS;
-      } else if (holder.bypassed.compareAndSet(false, true)) {
-        attempts = ATTEMPTS;
-        endBypass = () -> holder.bypassed.set(false);
-      }
-      skipsLimit = attempts == ATTEMPTS;
-      return null;
-    }
     Outcome outcome = Outcome.in(thrown);
     if (outcome == null) {
       if (!(thrown instanceof UnstoredResult unstored)) {
         throw unchecked(thrown);
       }
       attempts = Outcome.UNAVAILABLE.equals(unstored.result()) ? ATTEMPTS : attempts + 1;
+      if (unstored.result() == null) {
+        bypassIfFutile();
+      }
       return null;
     }
     if (outcome.isFailure()
@@ -260,7 +222,24 @@ public final class SharedLoad {
     }
     // After a failure the next load may well succeed, and then it serves everybody.
     attempts = outcome.isFailure() || outcome.suits(caller) ? attempts + 1 : ATTEMPTS;
+    if (!outcome.isFailure()) {
+      bypassIfFutile();
+    }
     return outcome.shareWith(caller, entry);
+  }
+
+  /**
+   * Turns the uncached run into one more attempt, which tells the engine that waiting is futile.
+   */
+  private void bypassIfFutile() {
+    if (attempts >= ATTEMPTS && !sharingFailed && entry.configuration().adaptiveWaiting()) {
+      sharingFailed = true;
+      attempts = ATTEMPTS - 1;
+    }
+  }
+
+  private Claimant claimant() {
+    return sharingFailed ? caller.claimant().afterFailedSharing() : caller.claimant();
   }
 
   private @Nullable SharedLoad enclosing() {
@@ -277,27 +256,6 @@ public final class SharedLoad {
       outer.nestedPut = () -> put.accept(value);
     }
     return value;
-  }
-
-  /** A nested call on another thread looks like any other, except that its method differs. */
-  public static @Nullable Duration patience(ProtectedEntry entry, Caller caller) {
-    return suspect(entry, caller) == null ? null : PATIENCE;
-  }
-
-  private @Nullable Duration patience() {
-    suspect = suspect(entry, caller);
-    return suspect == null ? null : PATIENCE;
-  }
-
-  private static @Nullable SharedLoad suspect(ProtectedEntry entry, Caller caller) {
-    SharedLoad holder = RUNNING.get(entry.id());
-    CacheConfiguration<?, ?> configuration = entry.configuration();
-    // An explicit max-wait applies as it is.
-    return holder == null
-            || (holder.caller.callsSameMethodAs(caller) && !caller.mayStarve(holder.caller))
-            || !configuration.maxWait().equals(configuration.maxLoadTime())
-        ? null
-        : holder;
   }
 
   public static RuntimeException unchecked(Throwable thrown) {

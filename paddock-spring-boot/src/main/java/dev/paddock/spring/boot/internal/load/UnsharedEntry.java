@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.load;
 
-import java.time.Duration;
+import dev.paddock.internal.claim.Claimant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ public final class UnsharedEntry implements ProtectedEntry {
   }
 
   @Override
-  public @Nullable Object get(Supplier<@Nullable Object> loader, @Nullable Duration patience) {
+  public @Nullable Object get(Supplier<@Nullable Object> loader, Claimant claimant) {
     Object value = Permits.<@Nullable Object>call(engine, loader);
     put.run();
     return value;
@@ -42,7 +42,7 @@ public final class UnsharedEntry implements ProtectedEntry {
 
   @Override
   public CompletableFuture<@Nullable Object> retrieve(
-      Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience) {
+      Supplier<CompletableFuture<@Nullable Object>> loader, Claimant claimant) {
     return Permits.start(engine, loader)
         .thenApply(
             value -> {

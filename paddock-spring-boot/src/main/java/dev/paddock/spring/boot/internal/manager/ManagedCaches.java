@@ -114,6 +114,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     // Spring's caches can always be cleared.
     unlessSet(() -> builder.tagLag(TAG_LAG));
     unlessSet(() -> builder.coolDown(Duration.ZERO));
+    unlessSet(() -> builder.adaptiveWaiting(true));
     boolean background =
         setting(name, PaddockProperties.CacheSettings::getBackgroundRefresh, false);
     unlessSet(() -> builder.refreshOnCaller(!background));

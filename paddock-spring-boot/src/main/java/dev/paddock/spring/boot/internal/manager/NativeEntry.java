@@ -6,12 +6,10 @@ package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.spring.boot.internal.load.Outcome;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
-import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -32,9 +30,6 @@ public final class NativeEntry implements ProtectedEntry {
           Supplier<CompletableFuture<@Nullable Object>>, CompletableFuture<@Nullable Object>>
       retriever;
 
-  private @Nullable Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>>
-      impatientRetriever;
-
   public NativeEntry(
       Cache cache, dev.paddock.Cache<?, ?> engine, Object key, CacheErrorHandler errors) {
     this.cache = cache;
@@ -46,11 +41,9 @@ public final class NativeEntry implements ProtectedEntry {
   }
 
   /** Captures this thread's key prefix and transaction, for a load that starts later. */
-  public void prepareAsync(Caller caller) {
+  public void prepareAsync() {
     if (cache instanceof SpringCache own) {
       retriever = own.retriever(key);
-      Duration patience = SharedLoad.patience(this, caller);
-      impatientRetriever = patience == null ? null : own.waitingAtMost(patience).retriever(key);
     }
   }
 
@@ -73,13 +66,9 @@ public final class NativeEntry implements ProtectedEntry {
   }
 
   @Override
-  public @Nullable Object get(Supplier<@Nullable Object> loader, @Nullable Duration patience) {
+  public @Nullable Object get(Supplier<@Nullable Object> loader, Claimant claimant) {
     try {
-      Cache view =
-          patience != null && cache instanceof SpringCache own
-              ? own.waitingAtMost(patience)
-              : cache;
-      return view.get(key, loader::get);
+      return cache.get(key, new Loaders.SpringBlocking(loader, claimant));
     } catch (ValueRetrievalException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     } catch (UnstoredResult | Outcome.Failure | PaddockInterruptedException e) {
@@ -92,9 +81,8 @@ public final class NativeEntry implements ProtectedEntry {
 
   @Override
   public CompletableFuture<@Nullable Object> retrieve(
-      Supplier<CompletableFuture<@Nullable Object>> loader, @Nullable Duration patience) {
-    return (patience == null || impatientRetriever == null ? retriever : impatientRetriever)
-        .apply(loader);
+      Supplier<CompletableFuture<@Nullable Object>> loader, Claimant claimant) {
+    return retriever.apply(new Loaders.SpringAsync(loader, claimant));
   }
 
   /** The cache stores what the loader returns. */

@@ -9,10 +9,10 @@ import dev.paddock.CallOptions;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.Lookup;
-import dev.paddock.Otherwise;
 import dev.paddock.RecursiveLoadException;
 import dev.paddock.StoreException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
@@ -86,23 +86,6 @@ public final class SpringCache implements Cache, NativeCaching {
     this.errors = errors;
   }
 
-  /** Returns a view of this cache whose callers wait no longer than the given time. */
-  SpringCache waitingAtMost(Duration maxWait) {
-    return new SpringCache(
-        name,
-        cache,
-        types,
-        new Policy(
-            policy.options.maxWait(maxWait).otherwise(Otherwise.fail()),
-            policy.keys,
-            policy.prefixTag,
-            policy.ttlFunction,
-            policy.transactionAware,
-            policy.outbox),
-        reads,
-        errors);
-  }
-
   @Override
   public String getName() {
     return name;
@@ -151,15 +134,28 @@ public final class SpringCache implements Cache, NativeCaching {
       reads.warnNotStored();
       return loadAlone(key, valueLoader);
     }
+    return get(key, valueLoader, Loaders.claimantOf(valueLoader));
+  }
+
+  @SuppressWarnings("unchecked") // the caller knows what its loader returns
+  private <T> @Nullable T get(Object key, Callable<T> valueLoader, Claimant claimant) {
     CacheLoad load = newLoad(key);
     try {
       Object answer =
           cache.get(
-              bind(key), (k, context) -> load.offer(call(valueLoader), context), policy.options);
+              bind(key),
+              new Loaders.Blocking(
+                  (k, context) -> load.offer(call(valueLoader), context), claimant),
+              policy.options);
       if (answer instanceof UnstoredResult vetoed) {
         throw new ValueRetrievalException(key, valueLoader, vetoed);
       }
-      return load.isUnshareable(answer) ? loadAlone(key, valueLoader) : (T) result(load, answer);
+      if (!load.isUnshareable(answer)) {
+        return (T) result(load, answer);
+      }
+      return mayBypass(claimant)
+          ? get(key, valueLoader, claimant.afterFailedSharing())
+          : loadAlone(key, valueLoader);
     } catch (RecursiveLoadException e) {
       return loadAlone(key, valueLoader);
     } catch (LoadFailedException e) {
@@ -167,6 +163,10 @@ public final class SpringCache implements Cache, NativeCaching {
     } catch (FillTimeoutException | TooManyLoadsException e) {
       throw new ValueRetrievalException(key, valueLoader, e);
     }
+  }
+
+  private boolean mayBypass(Claimant claimant) {
+    return !claimant.sharingFailed() && cache.configuration().adaptiveWaiting();
   }
 
   private static @Nullable Object call(Callable<?> valueLoader) throws Exception {
@@ -299,7 +299,8 @@ public final class SpringCache implements Cache, NativeCaching {
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> valueLoader) {
     var retriever = retriever(key);
     Supplier<CompletableFuture<Object>> loader =
-        () -> (CompletableFuture<Object>) valueLoader.get();
+        new Loaders.SpringAsync(
+            () -> (CompletableFuture<Object>) valueLoader.get(), Loaders.claimantOf(valueLoader));
     CompletableFuture<?> subscribed = SubscriberContexts.subscribed();
     return (CompletableFuture<T>)
         (subscribed.isDone()
@@ -311,7 +312,7 @@ public final class SpringCache implements Cache, NativeCaching {
   Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retriever(Object key) {
     Object bound = bind(key);
     if (mayStore()) {
-      return valueLoader -> load(bound, newLoad(key), valueLoader);
+      return valueLoader -> load(bound, newLoad(key), valueLoader, Loaders.claimantOf(valueLoader));
     }
     // Read here, so that a miss runs the method on the thread of its transaction.
     ValueWrapper found = get(key);
@@ -326,7 +327,10 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private CompletableFuture<Object> load(
-      Object bound, CacheLoad load, Supplier<CompletableFuture<Object>> valueLoader) {
+      Object bound,
+      CacheLoad load,
+      Supplier<CompletableFuture<Object>> valueLoader,
+      Claimant claimant) {
     AsyncLoader<Object, Object> loader =
         (k, context) ->
             started(valueLoader)
@@ -339,13 +343,18 @@ public final class SpringCache implements Cache, NativeCaching {
     CompletableFuture<Object> result = new CompletableFuture<>();
     try {
       relay(
-          cache.getAsync(bound, loader, policy.options),
+          cache.getAsync(bound, new Loaders.Async(loader, claimant), policy.options),
           result,
           answer -> {
             if (answer instanceof UnstoredResult vetoed) {
               result.completeExceptionally(vetoed);
             } else if (load.isUnshareable(answer)) {
-              relay(Permits.start(cache, () -> started(valueLoader)), result, result::complete);
+              relay(
+                  mayBypass(claimant)
+                      ? load(bound, load, valueLoader, claimant.afterFailedSharing())
+                      : Permits.start(cache, () -> started(valueLoader)),
+                  result,
+                  result::complete);
             } else {
               result.complete(result(load, answer));
             }

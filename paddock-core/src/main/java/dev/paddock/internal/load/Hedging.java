@@ -1,0 +1,343 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheEvent.ExtraLoad.Cause;
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.internal.Serial;
+import dev.paddock.internal.load.LoadNote.Phase;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.spi.AcquireReply;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.FillOutcome;
+import dev.paddock.spi.StoredEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the {@link WaitPolicy} to one flight. Confined to the flight's serialized tasks.
+ *
+ * <p>A hedged load takes over the lease, so the store lets only one waiter in the fleet start it,
+ * and treats the earlier load as if its lease had expired. Either load may end first. Therefore
+ * neither keeps any waiters: they move to another flight, which watches the store. They remain
+ * <em>former</em> waiters, and still get a result that is not stored, as in an outage.
+ */
+final class Hedging<K, V> {
+  /** What a request for the lease says about its load, and which lease it takes over. */
+  record Bid(long note, long epoch, long seq) {
+    static final Bid NONE = new Bid(0, StoredEntry.NO_EPOCH, 0);
+  }
+
+  private record Holder(long epoch, long seq, LoadNote note, long sinceNanos) {}
+
+  private record Former<K, V>(Call<K, V> call, boolean covered) {}
+
+  private final Flight<K, V> flight;
+  private final FlightTable<K, V> table;
+  private final WaitPolicy policy;
+  private final EngineContext engine;
+  private final Callers<K, V> callers;
+  private final Serial serial;
+  private final List<Former<K, V>> former = new ArrayList<>();
+
+  private @Nullable Holder holder;
+
+  /** Whether the store has kept this holder in spite of a takeover. */
+  private boolean refused;
+
+  private Bid bid = Bid.NONE;
+  private int hedges;
+
+  /** Whether the callers have waited for another load, so that the next one replaces it. */
+  private boolean replaces;
+
+  private CompletionStage<?> noting = CompletableFuture.completedFuture(true);
+
+  private @Nullable LoadAttempt<K, V> load;
+  private @Nullable LoadNote note;
+  private long runningSinceNanos;
+  private int nestedLoads;
+  private boolean overdue;
+  private Environment.@Nullable Timer timer;
+  private long timerNanos;
+
+  Hedging(Flight<K, V> flight, FlightTable<K, V> table, Callers<K, V> callers, Serial serial) {
+    this.flight = flight;
+    this.table = table;
+    this.policy = table.waiting;
+    this.engine = table.cache.engine();
+    this.callers = callers;
+    this.serial = serial;
+  }
+
+  /** Covers all callers, and puts them in the order in which they are asked to load. */
+  void chooseLeader() {
+    if (policy.isOn() && (replaces || hedges > 0)) {
+      callers.coverAll();
+      callers.sortCovered(WaitPolicy.successors(hedges > 0));
+    }
+  }
+
+  /** Prepares an attempt to get the lease, or to load without one. */
+  Bid bid(LoadAttempt.@Nullable Background<K, V> background) {
+    if (!policy.isOn()) {
+      return Bid.NONE;
+    }
+    Holder overtaken = untilTakeover() <= 0 ? holder : null;
+    hedges = overtaken != null ? overtaken.note.hedges() + 1 : hedgesWithoutLease();
+    chooseLeader();
+    Call<K, V> leader =
+        callers.isEmpty() ? requireNonNull(background).call() : callers.all().get(0);
+    long encoded = policy.note(leader, hedges).encode();
+    bid =
+        overtaken == null
+            ? new Bid(encoded, StoredEntry.NO_EPOCH, 0)
+            : new Bid(encoded, overtaken.epoch, overtaken.seq);
+    return bid;
+  }
+
+  private int hedgesWithoutLease() {
+    return callers.all().stream().mapToInt(call -> call.hedgesWithoutLease).max().orElse(0);
+  }
+
+  /** Another flight holds the lease, and the callers would have to wait for it. */
+  void heldByAnother(AcquireReply reply) {
+    if (!policy.isOn()) {
+      return;
+    }
+    long now = engine.env().nanoTime();
+    Holder before = holder;
+    boolean same = before != null && before.epoch == reply.epoch() && before.seq == reply.seq();
+    refused = same && (refused || bid.epoch != StoredEntry.NO_EPOCH);
+    if (reply.note() != 0) {
+      long since = now - reply.noteAgeMillis() * 1_000_000L;
+      holder = new Holder(reply.epoch(), reply.seq(), LoadNote.decode(reply.note()), since);
+    } else if (!same) {
+      long usual = policy.note(callers.all().get(0), 0).usualMillis();
+      LoadNote guess = new LoadNote(usual, 0, Phase.WITH_CONNECTION);
+      holder = new Holder(reply.epoch(), reply.seq(), guess, now);
+    }
+    hedges = hedgesWithoutLease();
+    replaces = true;
+    for (Call<K, V> call : callers.all()) {
+      call.awaits(reply.epoch());
+    }
+  }
+
+  /** Why the callers should load without the lease; null if they should wait. */
+  @Nullable String reasonToBypass() {
+    for (Call<K, V> call : policy.isOn() ? callers.all() : List.<Call<K, V>>of()) {
+      boolean bypasses = policy.bypasses(call);
+      if (bypasses || call.awaitedLoads > WaitPolicy.MAX_AWAITED_LOADS) {
+        policy.report(call, Cause.BYPASSED);
+        return bypasses ? "its results are not shared" : "invalidated faster than loads end";
+      }
+    }
+    return null;
+  }
+
+  /** The time until one of the callers takes over the holder's lease. */
+  long untilTakeover() {
+    return holder == null
+        ? WaitPolicy.NEVER
+        : callers.all().stream().mapToLong(this::untilTakeover).min().orElse(WaitPolicy.NEVER);
+  }
+
+  long untilTakeover(Call<K, V> call) {
+    Holder other = holder;
+    return other == null || refused || call.isGone()
+        ? WaitPolicy.NEVER
+        : WaitPolicy.patienceNanos(other.note, call.claimant().holdsConnection())
+            - (engine.env().nanoTime() - other.sinceNanos);
+  }
+
+  void granted(AcquireReply reply) {
+    holder = null;
+    if (bid.epoch == StoredEntry.NO_EPOCH || reply.epoch() != bid.epoch) {
+      hedges = hedgesWithoutLease();
+      return;
+    }
+    callers.prune();
+    chooseLeader();
+    standAside(callers.isEmpty() ? null : callers.all().get(0));
+  }
+
+  /** A load that is queued for a permit is not overdue, and a second one would only queue too. */
+  void queued(@Nullable FillLease lease) {
+    announce(lease, new LoadNote(0, hedges, Phase.QUEUED));
+  }
+
+  void started(LoadAttempt<K, V> started, @Nullable FillLease lease) {
+    if (!policy.isOn()) {
+      return;
+    }
+    Call<K, V> sponsor = requireNonNull(started.sponsor);
+    if (hedges > 0 && load != started) {
+      policy.report(sponsor, Cause.HEDGED);
+    }
+    load = started;
+    note = policy.note(sponsor, hedges);
+    runningSinceNanos = engine.env().nanoTime();
+    announce(lease, note);
+    waiters().forEach(this::watchFor);
+  }
+
+  /** Corrects the note in the store, except for a usual time that has drifted since the request. */
+  private void announce(@Nullable FillLease lease, LoadNote actual) {
+    LoadNote stored = LoadNote.decode(bid.note);
+    if (lease != null
+        && bid.note != 0
+        && (stored.phase() != actual.phase() || stored.hedges() != actual.hedges())) {
+      bid = new Bid(actual.encode(), StoredEntry.NO_EPOCH, 0);
+      noting = noting.thenCompose(sent -> table.writer.note(flight.key(), lease, actual.encode()));
+    }
+  }
+
+  /** Makes sure that the load is checked when this waiter's patience ends. */
+  void watchFor(Call<K, V> waiter) {
+    if (load == null) {
+      return;
+    }
+    long nanos = untilOverdue(waiter);
+    long due = engine.env().nanoTime() + nanos;
+    if (nanos < table.cache.config().maxLoadTime().toNanos()
+        && (timer == null || due - timerNanos < 0)) {
+      cancelTimer();
+      timerNanos = due;
+      timer = engine.schedule(() -> serial.execute(this::check), Math.max(0, nanos));
+    }
+  }
+
+  private long untilOverdue(Call<K, V> waiter) {
+    LoadNote running = requireNonNull(note);
+    // Waiters must be watching the store as soon as another process may take over the lease.
+    boolean early =
+        flight.holdsLease() ? policy.expectsConnections() : waiter.claimant().holdsConnection();
+    long patience =
+        mayBeNested(waiter)
+            ? WaitPolicy.nestedPatienceNanos(running, nestedLoads)
+            : WaitPolicy.patienceNanos(running, early);
+    return patience - (engine.env().nanoTime() - runningSinceNanos);
+  }
+
+  private boolean mayBeNested(Call<K, V> waiter) {
+    return WaitPolicy.mayBeNested(waiter.claimant(), sponsor().claimant());
+  }
+
+  private Call<K, V> sponsor() {
+    return requireNonNull(requireNonNull(load).sponsor);
+  }
+
+  private List<Call<K, V>> waiters() {
+    Call<K, V> sponsor = sponsor();
+    return callers.all().stream().filter(call -> call != sponsor && !call.isGone()).toList();
+  }
+
+  private void check() {
+    cancelTimer();
+    if (load == null) {
+      return;
+    }
+    List<Call<K, V>> due = waiters().stream().filter(call -> untilOverdue(call) <= 0).toList();
+    List<Call<K, V>> nested = due.stream().filter(this::mayBeNested).toList();
+    if (!nested.isEmpty()) {
+      // Their result is not stored, because the enclosing load's result has to win.
+      nestedLoads++;
+      overdue = true;
+      nested.forEach(this::dismiss);
+      policy.report(nested.get(0), Cause.HEDGED);
+      table.loadTogether(nested);
+    }
+    if (due.size() > nested.size()) {
+      overdue = true;
+      if (!flight.holdsLease()) {
+        waiters().forEach(call -> call.hedgesWithoutLease = hedges + 1);
+      }
+      standAside(sponsor());
+    } else {
+      waiters().forEach(this::watchFor);
+    }
+  }
+
+  /** Sends all callers but one, and those to come, to another flight. */
+  private void standAside(@Nullable Call<K, V> loading) {
+    table.remove(flight.key(), flight);
+    List<Call<K, V>> others = callers.all();
+    others.removeIf(call -> call == loading || call.isGone());
+    for (Call<K, V> call : others) {
+      call.missExpected = true;
+      call.forced = call.refresh;
+      call.storeFailed |= flight.isLocalOnly();
+      dismiss(call);
+    }
+    table.reads.startOver(others);
+  }
+
+  private void dismiss(Call<K, V> call) {
+    former.add(new Former<>(call, callers.isCovered(call)));
+    callers.remove(call);
+    callers.endWait(call, WaitEnd.ANSWERED);
+  }
+
+  /** Whether anybody but the caller that runs the load would get its result. */
+  boolean isAwaited(Call<K, V> sponsor) {
+    return callers.all().stream().anyMatch(call -> call != sponsor && !call.isGone())
+        || former.stream().anyMatch(each -> !each.call.isGone());
+  }
+
+  /** The former waiters that still wait, and that were covered or pass the test. */
+  List<Call<K, V>> formerWaiters(Predicate<Call<K, V>> late) {
+    return former.stream()
+        .filter(each -> !each.call.loads && (each.covered || late.test(each.call)))
+        .map(Former::call)
+        .toList();
+  }
+
+  /** Learns from a load that has returned; the outcome is null if it has no fill. */
+  void loaded(LoadAttempt<K, V> ended, @Nullable FillOutcome outcome) {
+    if (!policy.isOn()) {
+      return;
+    }
+    boolean first = outcome == FillOutcome.STORED || outcome == FillOutcome.STORED_LATE;
+    // A load that lost to its hedge may have been waiting for it, which says nothing about the key.
+    if (nestedLoads == 0 && (first || (outcome == null && !overdue))) {
+      policy.loaded(
+          requireNonNull(ended.sponsor),
+          ended.loadNanos(),
+          hedges > 0 || outcome == FillOutcome.STORED_LATE);
+    }
+  }
+
+  /** The load no longer runs, or nobody waits for it any longer. */
+  void stop() {
+    cancelTimer();
+    load = null;
+  }
+
+  /** The caller that was loading has left. */
+  void leaderLeft() {
+    replaces = true;
+    overdue = false;
+    nestedLoads = 0;
+  }
+
+  void close() {
+    stop();
+    former.clear();
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+  }
+}

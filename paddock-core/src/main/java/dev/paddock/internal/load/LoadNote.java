@@ -1,0 +1,47 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+/**
+ * What the holder of a lease tells waiters about its load. The store keeps it as one number.
+ *
+ * @param usualMillis how long such a load usually takes; 0 if that is unknown
+ * @param hedges how many loads of the key were overdue before this one started
+ */
+record LoadNote(long usualMillis, int hedges, Phase phase) {
+  private static final int MAX_HEDGES = 20;
+  private static final long MAX_MILLIS = 86_400_000;
+
+  enum Phase {
+    QUEUED,
+    WITHOUT_CONNECTION,
+    WITH_CONNECTION
+  }
+
+  LoadNote {
+    usualMillis = Math.min(usualMillis, MAX_MILLIS);
+    hedges = Math.min(hedges, MAX_HEDGES);
+  }
+
+  long encode() {
+    int digit =
+        switch (phase) {
+          case QUEUED -> 1;
+          case WITHOUT_CONNECTION -> 2;
+          case WITH_CONNECTION -> 3;
+        };
+    return usualMillis * 1000 + hedges * 10L + digit;
+  }
+
+  static LoadNote decode(long note) {
+    Phase phase =
+        switch ((int) (note % 10)) {
+          case 1 -> Phase.QUEUED;
+          case 2 -> Phase.WITHOUT_CONNECTION;
+          default -> Phase.WITH_CONNECTION;
+        };
+    return new LoadNote(note / 1000, (int) (note % 1000 / 10), phase);
+  }
+}

@@ -1,0 +1,33 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.spi.ShortLock;
+import java.util.Arrays;
+
+/** The durations of one method's most recent loads. Thread-safe. */
+final class LoadTimes {
+  private final ShortLock lock = new ShortLock();
+  private final long[] millis = new long[16];
+  private long count;
+  private volatile long usualMillis;
+
+  /** The upper quartile, which a few slow keys do not move; 0 before the first load. */
+  long usualMillis() {
+    return usualMillis;
+  }
+
+  void add(long loadMillis) {
+    lock.lock();
+    try {
+      millis[(int) (count++ % millis.length)] = loadMillis;
+      long[] sorted = Arrays.copyOf(millis, (int) Math.min(count, millis.length));
+      Arrays.sort(sorted);
+      usualMillis = sorted[(sorted.length - 1) * 3 / 4];
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,229 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.CacheEvent.ExtraLoad.Cause;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.load.LoadNote.Phase;
+import dev.paddock.spi.StoreKey;
+import java.lang.reflect.Method;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The rules of {@code adaptiveWaiting} for one cache: how long a caller waits for a load, who loads
+ * next, and which keys bypass coordination. {@link Hedging} applies them to one key. Thread-safe.
+ */
+public final class WaitPolicy {
+  static final long NEVER = Long.MAX_VALUE / 2;
+  static final int MAX_AWAITED_LOADS = 2;
+
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final long SECOND_MILLIS = 1_000;
+  private static final long NO_HISTORY_MILLIS = 5_000;
+  private static final long JITTER_MILLIS = 10;
+
+  /** The head start of waiters that hold a connection over all others in the fleet. */
+  private static final long HEAD_START_MILLIS = 100;
+
+  private static final long BYPASS_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final Comparator<Call<?, ?>> NEWEST_FIRST =
+      (a, b) -> Long.signum(b.firstStartNanos() - a.firstStartNanos());
+  private static final Comparator<Call<?, ?>> CONNECTIONS_FIRST =
+      Comparator.<Call<?, ?>, Boolean>comparing(call -> !call.claimant().holdsConnection())
+          .thenComparing(NEWEST_FIRST);
+
+  private final CacheParts<?, ?> cache;
+
+  // The application's code bounds the number of methods.
+  private final Map<Object, LoadTimes> times = new ConcurrentHashMap<>();
+  private final Map<List<Object>, Long> warnings = new ConcurrentHashMap<>();
+
+  /** The last load time of keys that were hedged in vain. */
+  private final RecentKeys slowKeys = new RecentKeys();
+
+  /** Until when each key is bypassed. */
+  private final RecentKeys bypassed = new RecentKeys();
+
+  private volatile long lastBypassEndsNanos;
+  private volatile boolean seenConnection;
+
+  WaitPolicy(CacheParts<?, ?> cache) {
+    this.cache = cache;
+  }
+
+  boolean isOn() {
+    return cache.config().adaptiveWaiting();
+  }
+
+  /** Describes the load that a caller would run. */
+  LoadNote note(Call<?, ?> call, int hedges) {
+    Long slow = slowKeys.get(call.storeKey);
+    return new LoadNote(
+        Math.max(times(call).usualMillis(), slow == null ? 0 : slow),
+        hedges,
+        call.claimant().holdsConnection() ? Phase.WITH_CONNECTION : Phase.WITHOUT_CONNECTION);
+  }
+
+  /** How long a load may run before a waiter hedges it. */
+  static long patienceNanos(LoadNote load, boolean holdsConnection) {
+    if (load.phase() == Phase.QUEUED) {
+      return NEVER;
+    }
+    long usual = load.usualMillis();
+    long millis;
+    if (holdsConnection && load.phase() == Phase.WITHOUT_CONNECTION) {
+      // The load may be waiting for this waiter's connection.
+      millis = usual == 0 ? SECOND_MILLIS : slightlyMoreThan(usual);
+    } else {
+      millis = usual == 0 ? NO_HISTORY_MILLIS : Math.max(SECOND_MILLIS, 3 * usual);
+    }
+    long later = holdsConnection ? 0 : HEAD_START_MILLIS;
+    return Math.min(NEVER, TimeUnit.MILLISECONDS.toNanos((millis << load.hedges()) + later));
+  }
+
+  /** Whether the load itself may have made this call, on another thread. */
+  static boolean mayBeNested(Claimant waiter, Claimant loader) {
+    return waiter.method() != null
+        && loader.method() != null
+        && !waiter.method().equals(loader.method());
+  }
+
+  /** How long a load may run before waiters that {@link #mayBeNested} load for themselves. */
+  static long nestedPatienceNanos(LoadNote load, int earlier) {
+    long millis = Math.max(SECOND_MILLIS, slightlyMoreThan(load.usualMillis()));
+    return Math.min(NEVER, TimeUnit.MILLISECONDS.toNanos(millis << Math.min(earlier, 20)));
+  }
+
+  private static long slightlyMoreThan(long millis) {
+    return millis + millis / 4 + JITTER_MILLIS;
+  }
+
+  /** Orders the callers that could take over a load. The newest has the most time left. */
+  static Comparator<Call<?, ?>> successors(boolean hedge) {
+    return hedge ? CONNECTIONS_FIRST : NEWEST_FIRST;
+  }
+
+  /**
+   * Takes the duration of a load that was not held up by its waiters.
+   *
+   * @param overlapped whether it ran beside another load of its key
+   */
+  void loaded(Call<?, ?> call, long nanos, boolean overlapped) {
+    long millis = TimeUnit.NANOSECONDS.toMillis(nanos) + 1;
+    LoadTimes method = times(call);
+    if (millis <= slightlyMoreThan(method.usualMillis())) {
+      slowKeys.remove(call.storeKey);
+    } else if (overlapped || slowKeys.get(call.storeKey) != null) {
+      slowKeys.put(call.storeKey, millis);
+    }
+    method.add(millis);
+  }
+
+  private LoadTimes times(Call<?, ?> call) {
+    return times.computeIfAbsent(method(call), method -> new LoadTimes());
+  }
+
+  private static Object method(Call<?, ?> call) {
+    return Objects.requireNonNullElse(call.claimant().method(), "the loader");
+  }
+
+  /** Whether callers of this cache hold connections, and so presumably do in other processes. */
+  boolean expectsConnections() {
+    return seenConnection;
+  }
+
+  /** Takes a call that needs a load. Returns whether it {@link #bypasses} other loads. */
+  boolean arrives(Call<?, ?> call) {
+    if (call.claimant().holdsConnection() && !seenConnection) {
+      seenConnection = true;
+    }
+    return bypasses(call);
+  }
+
+  /** Whether a call loads without waiting for other loads of its key. */
+  boolean bypasses(Call<?, ?> call) {
+    if (!isOn() || call.refresh) {
+      return false;
+    }
+    if (call.claimant().sharingFailed()) {
+      if (!isBypassed(call.storeKey)) {
+        unshareable(call.storeKey);
+      }
+      return true;
+    }
+    // Any other caller accepts whatever the running load returns.
+    boolean particular =
+        !call.claimant().equals(Claimant.UNKNOWN) || !cache.config().shareUncachedResults();
+    return particular && isBypassed(call.storeKey);
+  }
+
+  private boolean isBypassed(StoreKey key) {
+    Long until = bypassed.get(key);
+    return until != null && until - cache.engine().env().nanoTime() > 0;
+  }
+
+  /** A waiter could not use a result that was not stored either. */
+  void unshareable(StoreKey key) {
+    if (isOn()) {
+      long until = cache.engine().env().nanoTime() + BYPASS_NANOS;
+      lastBypassEndsNanos = until;
+      bypassed.put(key, until);
+    }
+  }
+
+  /** Whether any key is bypassed. Cheap enough for each hit. */
+  public boolean bypassesAny() {
+    if (!bypassed.isEmpty() && lastBypassEndsNanos - cache.engine().env().nanoTime() <= 0) {
+      bypassed.clear();
+    }
+    return !bypassed.isEmpty();
+  }
+
+  /** The key has a stored value, or a result that could be stored. */
+  public void storable(StoreKey key) {
+    if (bypassesAny()) {
+      bypassed.remove(key);
+    }
+  }
+
+  /** Emits the event, and warns at most once a minute for each method and cause. */
+  void report(Call<?, ?> call, Cause cause) {
+    String name = cache.config().name();
+    if (cache.engine().events().on()) {
+      cache.engine().events().emit(new CacheEvent.ExtraLoad(name, call.storeKey.toString(), cause));
+    }
+    long now = cache.engine().env().nanoTime();
+    List<Object> subject = List.of(method(call), cause);
+    Long last = warnings.putIfAbsent(subject, now);
+    if (last == null || (now - last >= WARNING_NANOS && warnings.replace(subject, last, now))) {
+      LOGGER.log(System.Logger.Level.WARNING, "Cache " + name + ": " + warning(call, cause));
+    }
+  }
+
+  private static String warning(Call<?, ?> call, Cause cause) {
+    Object method = method(call);
+    String name =
+        method instanceof Method declared
+            ? declared.getDeclaringClass().getSimpleName() + "." + declared.getName()
+            : method.toString();
+    return cause == Cause.HEDGED
+        ? "a load took longer than usual, so a waiter runs "
+            + name
+            + " beside it (a hedged load). Look for a slow source, an exhausted connection pool,"
+            + " or a lock that waiters hold."
+        : "callers of a key run "
+            + name
+            + " without waiting for other loads, because its results are not stored. Look for"
+            + " vetoed results or frequent invalidations.";
+  }
+}

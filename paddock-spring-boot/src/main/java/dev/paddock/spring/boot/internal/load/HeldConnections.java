@@ -1,0 +1,65 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.load;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** Finds out whether the current thread holds a database connection. */
+final class HeldConnections {
+  /** From the resource that open-in-view binds to whether its session has a connection. */
+  private static final List<Method> SESSION_IS_CONNECTED = sessionIsConnected();
+
+  private static final String JDBC_HOLDER = "org.springframework.jdbc.datasource.ConnectionHolder";
+
+  private HeldConnections() {}
+
+  static boolean onThisThread() {
+    if (TransactionSynchronizationManager.isActualTransactionActive()) {
+      return true;
+    }
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      if (resource.getClass().getName().equals(JDBC_HOLDER) || isConnectedSession(resource)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isConnectedSession(Object resource) {
+    @Nullable Object found = resource;
+    try {
+      for (Method step : SESSION_IS_CONNECTED) {
+        if (!step.getDeclaringClass().isInstance(found)) {
+          return false;
+        }
+        found = step.invoke(found);
+      }
+    } catch (ReflectiveOperationException closed) {
+      return false;
+    }
+    return Boolean.TRUE.equals(found);
+  }
+
+  /** By reflection, because the signatures differ between Hibernate's and Spring's versions. */
+  private static List<Method> sessionIsConnected() {
+    try {
+      return List.of(
+          method("org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager"),
+          method("org.hibernate.engine.spi.SharedSessionContractImplementor", "getJdbcCoordinator"),
+          method("org.hibernate.engine.jdbc.spi.JdbcCoordinator", "getLogicalConnection"),
+          method("org.hibernate.resource.jdbc.LogicalConnection", "isPhysicallyConnected"));
+    } catch (ReflectiveOperationException | LinkageError noHibernate) {
+      return List.of();
+    }
+  }
+
+  private static Method method(String type, String name) throws ReflectiveOperationException {
+    return ClassUtils.forName(type, HeldConnections.class.getClassLoader()).getMethod(name);
+  }
+}

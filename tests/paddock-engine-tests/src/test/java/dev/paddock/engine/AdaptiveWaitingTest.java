@@ -1,0 +1,421 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.AsyncLoader;
+import dev.paddock.CacheBuilder;
+import dev.paddock.CacheEvent.ExtraLoad;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadContext;
+import dev.paddock.engine.Fleet.Answer;
+import dev.paddock.engine.Fleet.Node;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.testkit.RequestFate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The waiting policy. A usual load takes 200 ms, so hedging starts after 1.1 s. */
+final class AdaptiveWaitingTest {
+  private static final Duration HUNG = Duration.ofMinutes(5);
+  private static final Duration ANSWERED_BY_HEDGE = ofMillis(1_350);
+  private static final Claimant PLAIN = new Claimant("find", false, 0, false);
+  private static final Claimant CONNECTED = new Claimant("find", true, 0, false);
+
+  private final Fleet fleet = new Fleet();
+  private final List<Node> nodes = new ArrayList<>();
+
+  /** Who has loaded, in order. */
+  private final List<String> loaders = new ArrayList<>();
+
+  private final class Described implements AsyncLoader<String, String>, Claimant.Source {
+    private final String name;
+    private final Claimant claimant;
+
+    Described(String name, Claimant claimant) {
+      this.name = name;
+      this.claimant = claimant;
+    }
+
+    @Override
+    public Claimant claimant() {
+      return claimant;
+    }
+
+    @Override
+    public CompletionStage<? extends String> loadAsync(
+        String key, LoadContext<String, String> context) throws Exception {
+      loaders.add(name);
+      return fleet.source.loader().loadAsync(key, context);
+    }
+  }
+
+  private Node cold(UnaryOperator<CacheBuilder<String, String>> settings) {
+    Node node =
+        fleet.node(
+            "n" + nodes.size(),
+            builder ->
+                settings.apply(
+                    builder
+                        .timeToLive(Duration.ofMinutes(1))
+                        .maxWait(ofSeconds(30))
+                        .coolDown(Duration.ZERO)));
+    nodes.add(node);
+    return node;
+  }
+
+  /** A process that knows how long a load usually takes. */
+  private Node node(UnaryOperator<CacheBuilder<String, String>> settings) {
+    Node node = cold(builder -> settings.apply(builder.adaptiveWaiting(true)));
+    for (int i = 0; i < 8; i++) {
+      get(node, node.name + i, "warm", PLAIN);
+      fleet.advance(ofMillis(300));
+    }
+    loaders.clear();
+    return node;
+  }
+
+  private Node node() {
+    return node(builder -> builder);
+  }
+
+  private Answer get(Node node, String key, String name, Claimant claimant) {
+    Answer answer = node.watch(key, node.cache.getAsync(key, new Described(name, claimant)));
+    fleet.env.run();
+    return answer;
+  }
+
+  private Answer start(Node node, Duration takes, Claimant claimant) {
+    fleet.source.takes = takes;
+    Answer answer = get(node, "k", "first", claimant);
+    fleet.source.takes = Fleet.LOAD;
+    return answer;
+  }
+
+  private List<Answer> herd(Claimant claimant) {
+    List<Answer> all = new ArrayList<>();
+    for (Node node : nodes) {
+      for (int i = 0; i < 10; i++) {
+        all.add(get(node, "k", "herd", claimant));
+      }
+    }
+    return all;
+  }
+
+  private long extraLoads(ExtraLoad.Cause cause) {
+    return nodes.stream()
+        .flatMap(node -> node.events(ExtraLoad.class).stream())
+        .filter(event -> event.cause() == cause)
+        .count();
+  }
+
+  private static void assertAnswered(List<Answer> answers, String value, Duration within) {
+    assertThat(answers)
+        .allSatisfy(
+            answer -> {
+              assertThat(answer.value()).isEqualTo(value);
+              assertThat(answer.took()).isLessThanOrEqualTo(within);
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  void hungLoad_isHedgedOnceInTheFleet(int processes) {
+    for (int i = 0; i < processes; i++) {
+      node();
+    }
+    start(nodes.get(0), HUNG, PLAIN);
+    fleet.source.change();
+    List<Answer> waiters = herd(PLAIN);
+
+    fleet.advance(ofMillis(999));
+    assertThat(loaders).hasSize(1);
+    fleet.advance(ofSeconds(1));
+
+    assertAnswered(waiters, "v2", ANSWERED_BY_HEDGE);
+    assertThat(loaders).hasSize(2);
+    assertThat(extraLoads(ExtraLoad.Cause.HEDGED)).isOne();
+    assertThat(nodes.get(0).lookup("k").value()).isEqualTo("v2");
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void hungLoad_withoutHistory_isHedgedAfterFiveSeconds() {
+    start(cold(builder -> builder.adaptiveWaiting(true)), HUNG, PLAIN);
+    List<Answer> waiters = herd(PLAIN);
+
+    fleet.advance(ofMillis(4_999));
+    assertThat(loaders).hasSize(1);
+    fleet.advance(ofSeconds(1));
+
+    assertAnswered(waiters, "v1", ofMillis(5_350));
+  }
+
+  @Test
+  void hungLoad_byDefault_isTheOnlyLoad() {
+    start(cold(builder -> builder), HUNG, PLAIN);
+    List<Answer> waiters = herd(CONNECTED);
+
+    fleet.advance(ofSeconds(31));
+
+    assertThat(loaders).hasSize(1);
+    assertThat(waiters).allMatch(waiter -> waiter.error instanceof FillTimeoutException);
+  }
+
+  @Test
+  void holderThatSaysNothingAboutItsLoad_isHedgedByTheWaitersOwnHistory() {
+    Node adaptive = node();
+    start(cold(builder -> builder), HUNG, PLAIN);
+
+    Answer waiter = get(adaptive, "k", "waiter", PLAIN);
+    fleet.advance(ofSeconds(2));
+
+    assertAnswered(List.of(waiter), "v1", ANSWERED_BY_HEDGE);
+  }
+
+  @Test
+  void slowSource_getsHedgesAtDoublingIntervals_howeverTheProcessesArrive() {
+    for (int i = 0; i < 10; i++) {
+      node();
+    }
+    fleet.source.takes = ofSeconds(5);
+    List<Answer> answers = new ArrayList<>();
+    for (Node node : nodes) {
+      answers.add(get(node, "k", node.name, PLAIN));
+      answers.add(get(node, "k", node.name, PLAIN));
+      fleet.advance(ofMillis(450));
+    }
+    fleet.advance(ofMillis(550));
+
+    assertThat(loaders).hasSize(3);
+    assertThat(answers).filteredOn(answer -> !answer.isDone()).as("only the hedges").hasSize(2);
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void keyThatIsAlwaysSlow_isHedgedOnlyOnce() {
+    Node node = node();
+    for (int expiry = 0; expiry < 3; expiry++) {
+      loaders.clear();
+      fleet.source.takes = ofSeconds(5);
+      herd(PLAIN);
+      fleet.advance(Duration.ofMinutes(2));
+      assertThat(loaders).hasSize(expiry == 0 ? 3 : 1);
+
+      fleet.source.takes = Fleet.LOAD;
+      for (int i = 0; i < 20; i++) {
+        get(node, "fast" + i, "fast", PLAIN);
+      }
+      fleet.advance(ofSeconds(1));
+    }
+  }
+
+  @Test
+  void loadsThatLostToTheirHedges_doNotDelayTheNextHedge() {
+    Node node = node();
+    for (int expiry = 0; expiry < 20; expiry++) {
+      node.invalidate("k");
+      start(node, ofSeconds(3), PLAIN);
+      List<Answer> waiters = herd(PLAIN);
+      fleet.advance(ofSeconds(4));
+      assertAnswered(waiters, "v1", ANSWERED_BY_HEDGE);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waiterWithAConnection_loadsAfterOneUsualLoadTime(boolean elsewhere) {
+    Node holder = node();
+    Node other = node();
+    get(holder, "earlier", "earlier", CONNECTED);
+    fleet.advance(ofSeconds(1));
+    loaders.clear();
+    start(holder, HUNG, PLAIN);
+    List<Answer> waiters = herd(PLAIN);
+    waiters.add(get(elsewhere ? other : holder, "k", "connected", CONNECTED));
+    waiters.add(get(elsewhere ? other : holder, "k", "connected", CONNECTED));
+
+    fleet.advance(ofSeconds(2));
+
+    assertAnswered(waiters, "v1", ofMillis(500));
+    assertThat(loaders).containsExactly("first", "connected");
+  }
+
+  @Test
+  void herdInsideTransactions_loadsOnce() {
+    node();
+    node();
+    fleet.source.takes = ofMillis(900);
+
+    List<Answer> answers = herd(CONNECTED);
+    fleet.advance(ofSeconds(2));
+
+    assertAnswered(answers, "v1", ofSeconds(1));
+    assertThat(loaders).hasSize(1);
+  }
+
+  @Test
+  void hedge_goesToAWaiterWithAConnection_inAnyProcess() {
+    Node holder = node();
+    Node other = node();
+    start(holder, HUNG, CONNECTED);
+    get(other, "k", "connected", CONNECTED);
+    fleet.advance(ofMillis(10));
+    herd(PLAIN);
+
+    fleet.advance(ofSeconds(2));
+
+    assertThat(loaders).containsExactly("first", "connected");
+  }
+
+  @Test
+  void callOfAnotherMethod_loadsBesideTheHolder_whoseResultIsStored() {
+    Node node = node();
+    start(node, ofSeconds(3), PLAIN);
+    fleet.source.change();
+
+    Answer nested = get(node, "k", "nested", new Claimant("inner", false, 0, false));
+    fleet.advance(ofSeconds(4));
+
+    assertAnswered(List.of(nested), "v2", ANSWERED_BY_HEDGE);
+    assertThat(node.lookup("k").value()).isEqualTo("v1");
+  }
+
+  @Test
+  void hedgedLoad_isNotStoredAfterAnInvalidation() {
+    Node node = node();
+    start(node, ofSeconds(3), PLAIN);
+    herd(PLAIN);
+    fleet.advance(ofMillis(1_200));
+    assertThat(loaders).hasSize(2);
+
+    fleet.source.change();
+    node.invalidate("k");
+    Answer later = get(node, "k", "later", PLAIN);
+    fleet.advance(ofSeconds(4));
+
+    assertThat(later.value()).isEqualTo("v2");
+    assertThat(node.lookup("k").value()).isEqualTo("v2");
+  }
+
+  @Test
+  void hedgedLoad_waitsForAPermit() {
+    Node node = node(builder -> builder.loadLimit("db", 1));
+    start(node, ofSeconds(5), PLAIN);
+    List<Answer> waiters = herd(PLAIN);
+
+    fleet.advance(ofSeconds(6));
+
+    assertAnswered(waiters, "v1", ofSeconds(5).plus(Fleet.LOAD));
+    assertThat(loaders).hasSize(2);
+    assertThat(fleet.source.mostAtOnce).isOne();
+  }
+
+  @Test
+  void loadQueuedForAPermit_isHedgedOnlyOnceItRuns() {
+    Node a = node(builder -> builder.loadLimit("db", 2));
+    Node b = node(builder -> builder.loadLimit("db", 2));
+    fleet.source.takes = ofSeconds(8);
+    get(a, "x", "blocker", PLAIN);
+    get(a, "y", "blocker", PLAIN);
+    fleet.advance(ofSeconds(1));
+    fleet.source.takes = HUNG;
+    get(a, "k", "first", PLAIN);
+    Answer waiter = get(b, "k", "waiter", PLAIN);
+
+    fleet.advance(ofMillis(7_500));
+    assertThat(loaders).containsExactly("blocker", "blocker", "first");
+    fleet.source.takes = Fleet.LOAD;
+    fleet.advance(ofSeconds(2));
+
+    assertThat(waiter.value()).isEqualTo("v1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void outage_firstResultAnswersEveryone(boolean hung) {
+    Node node = node();
+    fleet.redis.setInterceptor(request -> RequestFate.BROKEN_BEFORE);
+    Duration slow = ofSeconds(5);
+    start(node, hung ? HUNG : slow, PLAIN);
+    fleet.source.takes = hung ? Fleet.LOAD : slow;
+
+    List<Answer> waiters = herd(PLAIN);
+    fleet.advance(ofMillis(5_100));
+
+    assertThat(loaders).hasSize(hung ? 2 : 3);
+    assertThat(waiters).filteredOn(waiter -> !waiter.isDone()).hasSize(hung ? 0 : 2);
+  }
+
+  @Test
+  void keyWhoseResultsAreNotShared_isBypassedUntilOneIsStored() {
+    Node node = node(builder -> builder.shareUncachedResults(false));
+    fleet.source.onLoad = LoadContext::skipCaching;
+    herd(PLAIN);
+    fleet.advance(ofSeconds(1));
+
+    List<Answer> bypassing = herd(PLAIN);
+    fleet.advance(ofSeconds(1));
+    assertAnswered(bypassing, "v1", Fleet.LOAD);
+    assertThat(extraLoads(ExtraLoad.Cause.BYPASSED)).isEqualTo(9);
+
+    fleet.source.onLoad = null;
+    herd(PLAIN);
+    fleet.advance(ofSeconds(1));
+    assertThat(fleet.stored("k")).isNotNull();
+    node.invalidate("k");
+    loaders.clear();
+    herd(PLAIN);
+    fleet.advance(ofSeconds(1));
+    assertThat(loaders).hasSize(1);
+  }
+
+  @Test
+  void bypass_endsByItself_andNeverWaitsForAnotherProcess() {
+    Node node = node();
+    start(node(), ofMillis(900), PLAIN);
+    fleet.source.onLoad = LoadContext::skipCaching;
+
+    Answer futile = get(node, "k", "futile", PLAIN.afterFailedSharing());
+    Answer next = get(node, "k", "next", PLAIN);
+    fleet.advance(ofMillis(300));
+    assertAnswered(List.of(futile, next), "v1", Fleet.LOAD);
+
+    node.invalidate("k");
+    fleet.advance(ofSeconds(31));
+    loaders.clear();
+    get(node, "k", "one", PLAIN);
+    get(node, "k", "two", PLAIN);
+    assertThat(loaders).containsExactly("one");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void invalidationsFasterThanLoads_makeNobodyWaitForMoreThanTwoLoads(int processes) {
+    for (int i = 0; i < processes; i++) {
+      node();
+    }
+    List<Answer> answers = new ArrayList<>();
+    for (int tick = 0; tick < 300; tick++) {
+      answers.add(get(nodes.get(tick % processes), "k", "reader", PLAIN));
+      if (tick % 7 == 0) {
+        nodes.get(0).invalidate("k");
+      }
+      fleet.advance(ofMillis(10));
+    }
+    fleet.advance(ofSeconds(1));
+
+    assertAnswered(answers, "v1", Fleet.LOAD.multipliedBy(2).plusMillis(10));
+  }
+}

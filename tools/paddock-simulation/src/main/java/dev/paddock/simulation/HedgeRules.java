@@ -1,0 +1,72 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.testkit.RedisRequest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * When the lease of one key may be taken over (I23): only by a request that names it, and not
+ * before its load has run for the usual time, doubled for each earlier hedge.
+ */
+final class HedgeRules {
+  private final World world;
+  private String owner = "";
+  private String epoch = "";
+  private String seq = "";
+  private long grantedNanos;
+  private long endsNanos;
+  private long note;
+
+  HedgeRules(World world) {
+    this.world = world;
+  }
+
+  /** The request's note and the lease that it names; empty if it has none. */
+  private static String bid(RedisRequest request, int index) {
+    String bid = request.args().size() > index ? Texts.arg(request, index) : "";
+    return bid.startsWith("N") ? bid.substring(1) : "";
+  }
+
+  static boolean isTakeover(RedisRequest request) {
+    return bid(request, 9).length() > 16;
+  }
+
+  void after(RedisRequest request, @Nullable Object reply) {
+    String name = Texts.name(request);
+    if (name.equals("GET_OR_ACQUIRE") && Texts.words(reply).get(0).endsWith("GRANTED")) {
+      granted(request, Texts.words(reply));
+    } else if (name.equals("RELEASE") && Texts.arg(request, 0).equals(owner)) {
+      endsNanos = 0;
+    } else if (name.equals("EXTEND") && !bid(request, 4).isEmpty()) {
+      // Waiters may have seen the old note or the new one.
+      note = 0;
+    }
+  }
+
+  private void granted(RedisRequest request, List<String> reply) {
+    long now = world.clockwork.now();
+    String bid = bid(request, 9);
+    boolean steady = !world.plan.has(Kind.SERVER_STEP) && !world.plan.has(Kind.ROLLED_BACK);
+    if (steady && isTakeover(request) && reply.get(3).equals(epoch) && now < endsNanos) {
+      long ranMillis = (now - grantedNanos) / 1_000_000L;
+      long dueMillis = (note / 1000) << (note % 1000 / 10);
+      if (!bid.endsWith(epoch + seq)) {
+        world.violate(Invariant.I23, "a request for " + bid + " took over " + epoch + " " + seq);
+      } else if (ranMillis < dueMillis) {
+        world.violate(
+            Invariant.I23, "a load was hedged after " + ranMillis + " of " + dueMillis + " ms");
+      }
+    }
+    owner = Texts.arg(request, 0).substring(0, 32);
+    epoch = reply.get(3);
+    seq = reply.get(4);
+    grantedNanos = now;
+    // Less a margin for the speed of the server's clock.
+    endsNanos = now + Long.parseLong(Texts.arg(request, 1)) * 950_000L;
+    note = bid.isEmpty() ? 0 : Long.parseLong(bid, 0, 16, 10);
+  }
+}
