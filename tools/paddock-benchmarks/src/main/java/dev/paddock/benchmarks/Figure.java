@@ -97,6 +97,15 @@ enum Figure {
       return SpringMisses.measure(bench);
     }
   },
+  SPRING_WAIT(
+      "spring-wait",
+      "open-in-view, never-cached results and a hung Redis, against RedisCacheManager") {
+    @Override
+    List<Line> measure(Bench bench) throws InterruptedException {
+      return SpringWaiting.measure(bench);
+    }
+  },
+
   OUTBOX("outbox", "a PostgreSQL write through the outbox, against one with a bare extra INSERT") {
     @Override
     List<Line> measure(Bench bench) throws IOException {

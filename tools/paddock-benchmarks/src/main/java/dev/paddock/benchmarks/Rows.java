@@ -105,6 +105,17 @@ final class Rows {
   static final Row SPRING_ABSENT =
       fixed(Figure.SPRING_MISS, "absent row, 16 threads", "/s", ratioAtLeast(0.7));
 
+  static final Row OPEN_IN_VIEW =
+      fixed(Figure.SPRING_WAIT, "open-in-view", "/s", ratioAtLeast(0.9));
+  static final Row OPEN_IN_VIEW_ERRORS =
+      fixed(Figure.SPRING_WAIT, "errors with open-in-view", "", atMost(0));
+  static final Row NEVER_CACHED =
+      fixed(Figure.SPRING_WAIT, "never-cached results", "/s", ratioAtLeast(0.9));
+  static final Row HUNG_REDIS_LOADS =
+      fixed(Figure.SPRING_WAIT, "hung Redis, max loads per key", "", atMost(1));
+  static final Row HUNG_REDIS_CALL =
+      fixed(Figure.SPRING_WAIT, "hung Redis, second herd", "ms", null);
+
   static final Row OUTBOX = fixed(Figure.OUTBOX, "write", "us", ratioAtMost(1.2));
   static final Row OUTBOX_UNFLUSHED =
       fixed(Figure.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));

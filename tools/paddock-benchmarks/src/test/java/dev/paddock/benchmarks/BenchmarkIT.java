@@ -171,6 +171,19 @@ final class BenchmarkIT {
         .isFinite();
   }
 
+  @Tag("full")
+  @Test
+  void springWait_measuresBothSides_andOnlyPlainSpringStampedesAHungRedis() {
+    JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Figure.SPRING_WAIT));
+
+    for (String what : List.of("open-in-view", "never-cached")) {
+      assertThat(line(report, "spring-wait", what).get("ratio").asDouble()).isPositive().isFinite();
+    }
+    assertThat(paddock(report, "spring-wait", "errors")).isZero();
+    assertThat(paddock(report, "spring-wait", "hung Redis, max")).isEqualTo(1);
+    assertThat(baseline(report, "spring-wait", "hung Redis, max")).isEqualTo(10);
+  }
+
   @Test
   void outbox_isComparedWithEachBaseline() {
     JsonNode report = measure(EnumSet.of(Figure.OUTBOX));

@@ -1,0 +1,170 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+
+/** The situations in which waiting for another caller's load could hurt a Spring application. */
+final class SpringWaiting {
+  private static final int WEB_THREADS = 40;
+  private static final int QUOTE_THREADS = 20;
+  private static final int OUTAGE_CALLERS = 50;
+  private static final int OUTAGE_KEYS = 5;
+
+  /** In slices. A sample has to span many expiries and loads. */
+  private static final int SAMPLE_LENGTH = 25;
+
+  private static final Duration PATIENT = Duration.ofMinutes(1);
+  private static final Duration IMPATIENT = Duration.ofSeconds(1);
+
+  private interface Request {
+    void run(int thread) throws Exception;
+  }
+
+  private record Sample(double perSecond, long errors) {}
+
+  private final Scale scale;
+  private final long sampleMillis;
+
+  private SpringWaiting(Scale scale) {
+    this.scale = scale;
+    this.sampleMillis = SAMPLE_LENGTH * scale.sliceMillis();
+  }
+
+  static List<Line> measure(Bench bench) throws InterruptedException {
+    SpringWaiting run = new SpringWaiting(bench.scale());
+    List<Line> lines = new ArrayList<>();
+    try (WebShop ours = new WebShop(bench.server().port(), true, PATIENT);
+        WebShop plain = new WebShop(bench.server().port(), false, PATIENT)) {
+      bench.say("  open-in-view");
+      lines.addAll(run.openInView(ours, plain));
+      bench.say("  never-cached results");
+      lines.add(run.neverCached(ours, plain));
+    }
+    bench.say("  hung Redis");
+    lines.addAll(run.hungRedis());
+    return lines;
+  }
+
+  private List<Line> openInView(WebShop ours, WebShop plain) throws InterruptedException {
+    Request protectedPage = thread -> ours.page(thread % 2 == 0);
+    Request plainPage = thread -> plain.page(thread % 2 == 0);
+    long ourErrors = traffic(WEB_THREADS, scale.warmMillis(), protectedPage).errors();
+    long plainErrors = traffic(WEB_THREADS, scale.warmMillis(), plainPage).errors();
+    Pairs rates = new Pairs();
+    for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
+      Sample with = traffic(WEB_THREADS, sampleMillis, protectedPage);
+      Sample without = traffic(WEB_THREADS, sampleMillis, plainPage);
+      rates.add(with.perSecond(), without.perSecond());
+      ourErrors += with.errors();
+      plainErrors += without.errors();
+    }
+    return List.of(
+        Rows.OPEN_IN_VIEW.of(rates), Rows.OPEN_IN_VIEW_ERRORS.ofCounts(ourErrors, plainErrors));
+  }
+
+  /** Each sample has a new key, so it includes the time until Paddock stops coordinating it. */
+  private Line neverCached(WebShop ours, WebShop plain) throws InterruptedException {
+    Pairs rates = new Pairs();
+    for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
+      int key = i;
+      Sample with = traffic(QUOTE_THREADS, sampleMillis, t -> ours.quote(key, scale.loadMillis()));
+      Sample without =
+          traffic(QUOTE_THREADS, sampleMillis, t -> plain.quote(key, scale.loadMillis()));
+      if (with.errors() + without.errors() > 0) {
+        throw new BenchmarkException("a call of a never-cached method failed", null);
+      }
+      rates.add(with.perSecond(), without.perSecond());
+    }
+    return Rows.NEVER_CACHED.of(rates);
+  }
+
+  private List<Line> hungRedis() throws InterruptedException {
+    Outage ours = outage(true);
+    Outage plain = outage(false);
+    Pairs millis = new Pairs();
+    millis.add(ours.laterMillis(), plain.laterMillis());
+    return List.of(
+        Rows.HUNG_REDIS_LOADS.ofCounts(ours.loads(), plain.loads()),
+        Rows.HUNG_REDIS_CALL.of(millis));
+  }
+
+  private record Outage(int loads, double laterMillis) {}
+
+  /** The first herd meets the timeouts, and the second whatever follows from them. */
+  private Outage outage(boolean withPaddock) throws InterruptedException {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        WebShop shop = new WebShop(server.port(), withPaddock, IMPATIENT)) {
+      shop.post(-1, 0);
+      server.pause();
+      try {
+        herd(shop, 0);
+        long start = System.nanoTime();
+        herd(shop, OUTAGE_KEYS);
+        return new Outage(shop.mostLoadsOfAPost(), (System.nanoTime() - start) / 1e6);
+      } finally {
+        server.resume();
+      }
+    }
+  }
+
+  private void herd(WebShop shop, int firstKey) throws InterruptedException {
+    Request read = thread -> shop.post(firstKey + thread % OUTAGE_KEYS, scale.loadMillis());
+    if (traffic(OUTAGE_CALLERS, 0, read).errors() > 0) {
+      throw new BenchmarkException("a call failed in spite of a lenient error handler", null);
+    }
+  }
+
+  /** Starts all threads together. Each repeats its request for so long, and makes at least one. */
+  private static Sample traffic(int threads, long millis, Request request)
+      throws InterruptedException {
+    LongAdder served = new LongAdder();
+    LongAdder errors = new LongAdder();
+    CyclicBarrier start = new CyclicBarrier(threads);
+    List<Callable<Long>> callers =
+        IntStream.range(0, threads)
+            .<Callable<Long>>mapToObj(
+                thread ->
+                    () -> {
+                      start.await();
+                      long begin = System.nanoTime();
+                      do {
+                        try {
+                          request.run(thread);
+                          served.increment();
+                        } catch (RuntimeException e) {
+                          errors.increment();
+                        }
+                      } while (System.nanoTime() - begin < MILLISECONDS.toNanos(millis));
+                      return System.nanoTime() - begin;
+                    })
+            .toList();
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    try {
+      long nanos = 0;
+      for (Future<Long> caller : pool.invokeAll(callers, Bench.LIMIT.toMillis(), MILLISECONDS)) {
+        nanos = Math.max(nanos, caller.get());
+      }
+      return new Sample(served.sum() * 1e9 / nanos, errors.sum());
+    } catch (ExecutionException e) {
+      throw new BenchmarkException("a caller failed", e.getCause());
+    } finally {
+      pool.shutdownNow();
+    }
+  }
+}
