@@ -77,15 +77,19 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public Claim acquirePermit(boolean blocking) {
-    ClaimCall<K, V> call =
-        call(UNCACHED, options.otherwise(Otherwise.fail()), blocking, Claimant.UNKNOWN);
+  public Claim acquirePermit(boolean blocking, Claimant claimant) {
+    ClaimCall<K, V> call = call(UNCACHED, options.otherwise(Otherwise.fail()), blocking, claimant);
     if (!enabled.getAsBoolean()) {
       call.answer().complete(new Claim.Unstored(null));
     } else if (admit(call)) {
       flights.loadPrivately(call);
     }
     return call;
+  }
+
+  @Override
+  public void reservePermits() {
+    flights.reservePermits();
   }
 
   @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.

@@ -39,7 +39,13 @@ public interface Coordinator {
   Claim claimInProcess(byte[] key, boolean blocking, Claimant claimant);
 
   /** Queues for the load limit, for a load that is neither shared nor stored. */
-  Claim acquirePermit(boolean blocking);
+  Claim acquirePermit(boolean blocking, Claimant claimant);
+
+  /**
+   * Says that loads take connections from a pool whose holders may call this cache. From now on,
+   * one permit of each of its load limits is only for callers that hold a connection.
+   */
+  void reservePermits();
 
   /** Reports one of the application's own reads to listeners and meters. */
   void onRead(byte[] key, boolean hit);

@@ -26,6 +26,9 @@ final class BlockedCalls {
   /** A permit holder has long been waiting for a cache outside this limit, perhaps in a cycle. */
   static final String BLOCKED = "B";
 
+  /** The reserved permit is in use, so processes that reserve none must go on leaving it free. */
+  static final String RESERVED = "R";
+
   static final long BLOCKED_NANOS = 1_000_000_000L;
   static final long FOREGROUND_NANOS = 250_000_000L;
   private static final int MAX_TOKENS = 32;

@@ -28,6 +28,8 @@ public final class LoadGate {
   private final ShortLock lock = new ShortLock();
   private final ArrayDeque<Ticket> line = new ArrayDeque<>();
   private int running;
+  private int runningUnconnected;
+  private boolean reserves;
 
   public LoadGate(int most, int mostQueued) {
     this.most = most;
@@ -39,7 +41,9 @@ public final class LoadGate {
     private final int mostHere;
     private final int mostQueuedHere;
     private int runningHere;
+    private int unconnectedHere;
     private int queuedHere;
+    private boolean reservesHere;
 
     private Room(int most, int mostQueued) {
       this.mostHere = most;
@@ -51,8 +55,27 @@ public final class LoadGate {
       return most != NO_LIMIT || mostHere != NO_LIMIT;
     }
 
-    private boolean hasPlace() {
-      return running < most && runningHere < mostHere;
+    /** Keeps one place, here and in the process, for loads that have a database connection. */
+    public void reserve() {
+      lock.lock();
+      try {
+        reserves = most > 1;
+        reservesHere = mostHere > 1;
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    private boolean hasPlace(Ticket ticket) {
+      boolean onlyReserve =
+          (reserves && runningUnconnected >= most - 1)
+              || (reservesHere && unconnectedHere >= mostHere - 1);
+      return running < most && runningHere < mostHere && (ticket.connected || !onlyReserve);
+    }
+
+    /** Asks for a place for a load that has no database connection. */
+    public @Nullable Ticket enter(Runnable onPlace) {
+      return enter(false, onPlace);
     }
 
     /**
@@ -62,15 +85,16 @@ public final class LoadGate {
      *     this method has returned if that is asked for in a turn which {@code onPlace} needs
      * @return the ticket, which is to be given back; null if the line is full
      */
-    public @Nullable Ticket enter(Runnable onPlace) {
+    public @Nullable Ticket enter(boolean connected, Runnable onPlace) {
       Ticket ticket = new Ticket(this, onPlace);
+      ticket.connected = connected;
       if (!isLimited()) {
         ticket.state = State.FREE;
         return ticket;
       }
       lock.lock();
       try {
-        if (hasPlace()) {
+        if (hasPlace(ticket)) {
           ticket.admit();
         } else if (line.size() < mostQueued && queuedHere < mostQueuedHere) {
           ticket.state = State.QUEUED;
@@ -106,6 +130,7 @@ public final class LoadGate {
     private final Room room;
     private final Runnable onPlace;
     private volatile State state = State.OUT;
+    private boolean connected;
 
     private Ticket(Room room, Runnable onPlace) {
       this.room = room;
@@ -114,8 +139,31 @@ public final class LoadGate {
 
     private void admit() {
       state = State.IN;
-      running++;
-      room.runningHere++;
+      count(1);
+    }
+
+    private void count(int change) {
+      running += change;
+      room.runningHere += change;
+      if (!connected) {
+        runningUnconnected += change;
+        room.unconnectedHere += change;
+      }
+    }
+
+    /** Lets a queued load use the reserved place, because it now has a connection. */
+    public void connect() {
+      List<Ticket> next = List.of();
+      lock.lock();
+      try {
+        if (state == State.QUEUED) {
+          connected = true;
+          next = admitNext();
+        }
+      } finally {
+        lock.unlock();
+      }
+      next.forEach(ticket -> ticket.onPlace.run());
     }
 
     /** Whether the load may run. */
@@ -133,8 +181,7 @@ public final class LoadGate {
       lock.lock();
       try {
         if (state == State.IN) {
-          running--;
-          room.runningHere--;
+          count(-1);
           next = admitNext();
         } else if (state == State.QUEUED) {
           room.queuedHere--;
@@ -153,7 +200,7 @@ public final class LoadGate {
     Iterator<Ticket> waiting = line.iterator();
     while (waiting.hasNext() && running < most) {
       Ticket ticket = waiting.next();
-      if (ticket.room.hasPlace()) {
+      if (ticket.room.hasPlace(ticket)) {
         waiting.remove();
         ticket.room.queuedHere--;
         ticket.admit();

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * This process's queue for one fleet-wide load limit. A permit passes from one load to the next
  * without a round trip; {@link PermitLease} adjusts how many the process holds. Thread-safe.
+ *
+ * <p>Loads may wait for a database connection while the callers that hold all connections wait for
+ * a permit. To prevent that, one permit can be reserved for loads that already have a connection.
  */
 public final class LoadLimiter {
   /** A call that waits for a load. */
@@ -43,19 +46,25 @@ public final class LoadLimiter {
 
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
+  /** Loads with a connection go first, but only this many in a row, so that others get a turn. */
+  private static final int MAX_OVERTAKES = 3;
+
   final LoadLimit limit;
+  private final String cache;
   final EngineContext engine;
   private final Serial serial = new Serial(LoadLimiter::logBug);
   private final PermitLease lease;
+  private @Nullable PermitLease reserve;
   private final BlockedCalls blocked = new BlockedCalls();
 
-  /** All waiting requests. The next four sets index them. */
+  /** All waiting requests. The next five sets index them. */
   private final Set<Permit> queued = new LinkedHashSet<>();
 
   private final Set<Permit> foreground = new LinkedHashSet<>();
   private final Set<Permit> refreshes = new LinkedHashSet<>();
   private final Set<Permit> parkedForeground = new LinkedHashSet<>();
   private final Set<Permit> borrowers = new LinkedHashSet<>();
+  private final Set<Permit> connected = new LinkedHashSet<>();
 
   /** Requests that the store has not been asked about, and those that the current report covers. */
   private final Set<Permit> unreported = new LinkedHashSet<>();
@@ -68,7 +77,12 @@ public final class LoadLimiter {
   private final Map<String, AtomicInteger> refreshLengths = new HashMap<>();
 
   private Set<String> awaited = new HashSet<>();
+
+  /** The permits in use, without the reserved one. */
   private int running;
+
+  private int runningReserved;
+  private int overtakes;
   private int runningForeground;
   private long lastGrantNanos;
   private @Nullable Permit cycleBreaker;
@@ -78,8 +92,9 @@ public final class LoadLimiter {
   LoadLimiter(EngineContext engine, String cache, LoadLimit limit) {
     this.engine = engine;
     this.limit = limit;
-    this.lease = new PermitLease(engine, cache, limit, this::execute, this::onAnswer);
-    this.state = lease.state(0, 0);
+    this.cache = cache;
+    this.lease = new PermitLease(engine, cache, limit, false, this::execute, this::onAnswer);
+    this.state = lease.state(0, 0, 0);
     this.lastGrantNanos = engine.env().nanoTime();
   }
 
@@ -99,8 +114,35 @@ public final class LoadLimiter {
 
   CompletableFuture<Boolean> stop() {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    execute(() -> lease.stop(done));
-    return done;
+    CompletableFuture<Boolean> reserveDone = new CompletableFuture<>();
+    execute(
+        () -> {
+          lease.stop(done);
+          if (reserve == null) {
+            reserveDone.complete(true);
+          } else {
+            reserve.stop(reserveDone);
+          }
+        });
+    return done.thenCombine(reserveDone, Boolean::logicalAnd);
+  }
+
+  /** Reserves a permit for loads that have a connection, unless it is the only one. */
+  public void reserve() {
+    execute(
+        () -> {
+          if (reserve == null && limit.permits() > 1) {
+            lease.setOneAside();
+            reserve =
+                new PermitLease(
+                    engine,
+                    cache,
+                    limit,
+                    true,
+                    this::execute,
+                    waits -> connected.forEach(permit -> permit.reserveAsked = true));
+          }
+        });
   }
 
   public void request(Permit permit, boolean parked) {
@@ -135,13 +177,18 @@ public final class LoadLimiter {
         });
   }
 
-  /** Gives a load the priority and the permits of a call that waits for it. */
-  public void join(Claim claim, Waiter call) {
+  /**
+   * Gives a load the priority and the permits of a call that waits for it.
+   *
+   * @param withConnection whether the load can run on a connection that the call holds
+   */
+  public void join(Claim claim, Waiter call, boolean withConnection) {
     boolean urgent = call.needsValue();
     execute(
         () -> {
           claim.foreground |= urgent;
           claim.nested |= call.isNested();
+          claim.connected |= withConnection;
           claim.lenders.addAll(lenders(call));
           if (claim.permit != null && queued.contains(claim.permit)) {
             inherit(claim.permit, claim);
@@ -158,6 +205,7 @@ public final class LoadLimiter {
   private void inherit(Permit permit, Claim claim) {
     permit.foreground |= claim.foreground;
     permit.nested |= claim.nested;
+    permit.connected |= claim.connected;
     permit.lenders.addAll(claim.lenders);
     index(permit);
   }
@@ -167,6 +215,7 @@ public final class LoadLimiter {
     include(refreshes, permit, !permit.foreground && !permit.parked);
     include(parkedForeground, permit, permit.foreground && permit.parked);
     include(borrowers, permit, !permit.lenders.isEmpty());
+    include(connected, permit, permit.connected && !permit.parked);
   }
 
   private void include(Set<Permit> set, Permit permit, boolean belongs) {
@@ -194,9 +243,13 @@ public final class LoadLimiter {
         () -> {
           dequeue(permit);
           if (permit.users != null) {
-            runningForeground -= permit.foreground ? 1 : 0;
             permit.users.remove(permit);
-            running -= permit.users.isEmpty() ? 1 : 0;
+            if (permit.reserved) {
+              runningReserved -= permit.users.isEmpty() ? 1 : 0;
+            } else {
+              runningForeground -= permit.foreground ? 1 : 0;
+              running -= permit.users.isEmpty() ? 1 : 0;
+            }
             permit.users = null;
           }
         });
@@ -228,7 +281,7 @@ public final class LoadLimiter {
           change.run();
           grant();
           report();
-          state = lease.state(running, queued.size());
+          state = lease.state(running, runningReserved, queued.size());
         });
   }
 
@@ -239,11 +292,21 @@ public final class LoadLimiter {
     for (Permit permit : List.copyOf(borrowers)) {
       Deque<Permit> users = Permit.lendable(permit.lenders);
       if (users != null) {
+        permit.reserved = users.getLast().reserved;
         users.add(permit);
         run(permit, users);
       }
     }
 
+    if (reserve != null
+        && !connected.isEmpty()
+        && runningReserved < reserve.allowed()
+        && lease.leavesRoomFor(reserve)) {
+      Permit permit = connected.iterator().next();
+      permit.reserved = true;
+      runningReserved++;
+      run(permit, new ArrayDeque<>(List.of(permit)));
+    }
     while (running < lease.allowed()) {
       Set<Permit> next =
           foreground.isEmpty() && (lease.allowsRefresh() || !parkedForeground.isEmpty())
@@ -253,8 +316,14 @@ public final class LoadLimiter {
         return;
       }
       lastGrantNanos = engine.env().nanoTime();
-      run(next.iterator().next());
+      run(firstOrConnected(next.iterator().next()));
     }
+  }
+
+  private Permit firstOrConnected(Permit first) {
+    boolean overtaken = !first.connected && !connected.isEmpty() && overtakes < MAX_OVERTAKES;
+    overtakes = overtaken ? overtakes + 1 : 0;
+    return overtaken ? connected.iterator().next() : first;
   }
 
   private void run(Permit permit) {
@@ -265,8 +334,8 @@ public final class LoadLimiter {
   private void run(Permit permit, Deque<Permit> users) {
     dequeue(permit);
     permit.users = users;
-    runningForeground += permit.foreground ? 1 : 0;
-    state = lease.state(running, queued.size());
+    runningForeground += permit.foreground && !permit.reserved ? 1 : 0;
+    state = lease.state(running, runningReserved, queued.size());
     permit.listener.accept(Outcome.GRANTED);
   }
 
@@ -282,7 +351,11 @@ public final class LoadLimiter {
     if (lease.needsReport(running, urgent, wanted)) {
       reported.addAll(unreported);
       unreported.clear();
-      lease.report(running, urgent, wanted, blocked.tokens(engine.env().nanoTime()));
+      lease.report(running, urgent, wanted, waits());
+    }
+    int wantedReserved = runningReserved + connected.size();
+    if (reserve != null && reserve.needsReport(runningReserved, wantedReserved, wantedReserved)) {
+      reserve.report(runningReserved, wantedReserved, wantedReserved, List.of());
     }
     if (!lease.isAsking()) {
       announce(reported);
@@ -294,9 +367,17 @@ public final class LoadLimiter {
     }
   }
 
+  private List<String> waits() {
+    List<String> tokens = new ArrayList<>(blocked.tokens(engine.env().nanoTime()));
+    if (runningReserved > 0) {
+      tokens.add(BlockedCalls.RESERVED);
+    }
+    return tokens;
+  }
+
   private void checkWaits() {
     watchingWaits = false;
-    List<String> tokens = blocked.tokens(engine.env().nanoTime());
+    List<String> tokens = waits();
     if (!tokens.equals(lease.reportedWaits())) {
       lease.reportSoon();
     }
@@ -308,6 +389,9 @@ public final class LoadLimiter {
   /** A load counts as waiting only once the store has said that no permit is free. */
   private void announce(Set<Permit> permits) {
     for (Permit permit : List.copyOf(permits)) {
+      if (permit.connected && !permit.reserveAsked && reserve != null && reserve.isAsking()) {
+        continue;
+      }
       permits.remove(permit);
       AtomicInteger length =
           (permit.foreground ? foregroundLengths : refreshLengths)

@@ -36,6 +36,7 @@ public final class Permit {
     final Set<Permit> lenders = new LinkedHashSet<>();
     boolean foreground;
     boolean nested;
+    boolean connected;
     @Nullable Permit permit;
 
     /** Runs when a loader in another process waits for the key while it is queued here. */
@@ -59,6 +60,15 @@ public final class Permit {
 
   boolean foreground;
   boolean nested;
+
+  /** Its load will run on a database connection that a waiting caller already holds. */
+  boolean connected;
+
+  /** Whether the store has answered a request for the reserved permit since it was queued. */
+  boolean reserveAsked;
+
+  /** It uses the reserved permit. */
+  boolean reserved;
 
   /** Waits for {@code maxConcurrentLoads} first. */
   boolean parked;

@@ -42,12 +42,15 @@ final class PermitLease {
   private final CacheEvents events;
   private final String cache;
   private final LoadLimit limit;
+  private final boolean isReserve;
   private final StoreKey key;
   private final String id;
   private final Executor serial;
   private final Consumer<List<String>> onAnswer;
   private final List<CompletableFuture<Boolean>> stopping = new ArrayList<>();
 
+  private int size;
+  private int reserved;
   private PermitRequest sent;
   private PermitReply reply;
   private long answeredNanos;
@@ -71,22 +74,42 @@ final class PermitLease {
   private boolean notified;
   private Environment.Timer timer = () -> {};
 
+  /**
+   * Creates a lease that holds nothing.
+   *
+   * @param isReserve whether it is for the limit's reserved permit, which has a record of its own
+   */
   PermitLease(
       EngineContext engine,
       String cache,
       LoadLimit limit,
+      boolean isReserve,
       Executor serial,
       Consumer<List<String>> onAnswer) {
     this.engine = engine;
     this.events = new CacheEvents(engine, cache);
     this.cache = cache;
     this.limit = limit;
-    this.key = StoreKey.of("pdk:limit:{" + limit.name() + "}");
+    this.isReserve = isReserve;
+    this.size = isReserve ? 1 : limit.permits();
+    this.key = StoreKey.of("pdk:limit:{" + limit.name() + "}" + (isReserve ? ":reserve" : ""));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
     this.onAnswer = onAnswer;
     this.sent = request(0, 0, 0, 0, List.of());
-    this.reply = new PermitReply(0, limit.permits(), 0, 0, false, false, List.of());
+    this.reply = new PermitReply(0, size, 0, 0, false, false, List.of());
+  }
+
+  /** Leaves one of the limit's permits to another lease. */
+  void setOneAside() {
+    reserved = 1;
+    size--;
+    allowed = Math.min(allowed, fallback ? fallbackShare() : size);
+  }
+
+  /** Without the store, the reserved permit has to come out of this process's share. */
+  boolean leavesRoomFor(PermitLease reserve) {
+    return !reserve.fallback || share() > 1;
   }
 
   /** A load may start while fewer than this many run. */
@@ -113,15 +136,23 @@ final class PermitLease {
 
   private int share() {
     int count = Math.max(processes, formerProcesses);
-    return unsupported ? limit.permits() : count == 0 ? 1 : Math.max(1, reply.permits() / count);
+    return unsupported ? sizeInEffect() : count == 0 ? 1 : Math.max(1, sizeInEffect() / count);
   }
 
-  LoadLimitState state(int running, int queued) {
+  private int fallbackShare() {
+    return Math.max(1, share() - reserved);
+  }
+
+  private int sizeInEffect() {
+    return (unsupported ? size : Math.min(size, reply.permits())) + reserved;
+  }
+
+  LoadLimitState state(int running, int runningReserved, int queued) {
     return new LoadLimitState(
         limit.name(),
-        reply.permits(),
-        Math.max(held, running),
-        running,
+        sizeInEffect(),
+        Math.max(held, running) + runningReserved,
+        running + runningReserved,
         queued,
         share(),
         !fallback);
@@ -160,7 +191,7 @@ final class PermitLease {
         key,
         id,
         sequence,
-        limit.permits(),
+        size,
         Limits.millisRoundedUp(limit.leaseTime()),
         holding,
         foreground,
@@ -219,20 +250,20 @@ final class PermitLease {
       fallBack("is not supported by this store");
       return;
     }
-    if (answer.permits() < limit.permits()) {
+    if (answer.permits() < size) {
       events.loadLimitDegraded(
           limit.name(),
           "has "
               + limit.permits()
               + " permits here but "
-              + answer.permits()
+              + (answer.permits() + reserved)
               + " in another process; the smaller number applies");
-    } else {
+    } else if (!isReserve) {
       events.loadLimitRestored(limit.name());
     }
     reply = answer;
     answeredNanos = sentNanos;
-    allowed = answer.allowed();
+    allowed = Math.min(answer.allowed(), size);
     held = Math.max(held, allowed);
     failed = false;
     fallback = false;
@@ -269,10 +300,12 @@ final class PermitLease {
 
   private void fallBack(String cause) {
     fallback = true;
-    allowed = share();
-    events.loadLimitDegraded(
-        limit.name(),
-        cause + ", so this process uses " + allowed + " of its permits independently");
+    allowed = fallbackShare();
+    if (!isReserve) {
+      events.loadLimitDegraded(
+          limit.name(),
+          cause + ", so this process uses " + share() + " of its permits independently");
+    }
     onAnswer.accept(List.of());
   }
 

@@ -847,7 +847,10 @@ public final class Flight<K, V> {
         };
 
     if (!load.handOver(
-        callers.covered(), background, onEnd, () -> serial.execute(() -> onLeaderLeft(load)))) {
+        held.leaders(callers.covered()),
+        background,
+        onEnd,
+        () -> serial.execute(() -> onLeaderLeft(load)))) {
       load.ended(LoadEnd.INTERRUPTED);
       attempt = null;
       dropLease(0);

@@ -65,6 +65,14 @@ public final class FlightTable<K, V> {
     this.bulkhead = gate.room(cache.config().maxConcurrentLoads(), cache.config().maxQueuedLoads());
   }
 
+  /** Keeps one permit of each load limit for callers that hold a database connection. */
+  public void reservePermits() {
+    bulkhead.reserve();
+    if (cache.limiter() != null) {
+      cache.limiter().reserve();
+    }
+  }
+
   public Collection<Flight<K, V>> all() {
     return all.values();
   }

@@ -15,6 +15,7 @@ import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.load.LoadAttempt.Background;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,11 @@ final class LoadPermits<K, V> {
   private volatile List<Permit> scope = List.of();
   private volatile boolean missing;
   private boolean batched;
+
+  /** Whether a caller that waits for the permits can load on a database connection of its own. */
+  private boolean connected;
+
+  private boolean limited;
   private boolean begun;
   private boolean ended;
   private long queuedNanos;
@@ -75,16 +81,19 @@ final class LoadPermits<K, V> {
     // the keys of a bulk load wait for one another's.
     boolean beside = background != null && background.isBatch();
     List<Call<K, V>> all = callers.all();
-    for (Call<K, V> call : all) {
-      beside |= call.nested || call.loader instanceof BulkLoad;
-      inherit(call);
-    }
     batched =
         all.isEmpty()
             ? background == null || isBatch(background.loader())
             : isBatch(all.get(0).loader);
+    limited = limiter != null || bulkhead.isLimited();
+    for (Call<K, V> call : all) {
+      beside |= call.nested || call.loader instanceof BulkLoad;
+      inherit(call);
+    }
     LoadGate.Ticket place =
-        beside ? bulkhead.enterBeside() : bulkhead.enter(() -> serial.execute(this::onPlace));
+        beside
+            ? bulkhead.enterBeside()
+            : bulkhead.enter(connected, () -> serial.execute(this::onPlace));
     ticket = place;
     if (place == null) {
       flight.onLoadRefused();
@@ -113,15 +122,35 @@ final class LoadPermits<K, V> {
   private void inherit(Call<K, V> call) {
     call.unblockKey();
     scope = Permit.union(scope, call.permits);
+    connected |= limited && !begun && hasConnection(call);
     if (limiter != null) {
-      limiter.join(requireNonNull(claim), call);
+      limiter.join(requireNonNull(claim), call, connected);
     }
+  }
+
+  /** A connection is bound to its caller's thread, so it helps only a load that runs there. */
+  private boolean hasConnection(Call<K, V> call) {
+    return call.claimant().holdsConnection()
+        && call.blocks()
+        && !cache.loadsOnExecutor()
+        && !batched;
+  }
+
+  /** Puts the callers first for whose sake the load may have got a reserved permit. */
+  List<Call<K, V>> leaders(List<Call<K, V>> candidates) {
+    return connected
+        ? candidates.stream().sorted(Comparator.comparing(call -> !hasConnection(call))).toList()
+        : candidates;
   }
 
   /** A caller has joined the flight while it is queued or loading. */
   void join(Call<K, V> call) {
     inherit(call);
     boolean loading = begun;
+    LoadGate.Ticket place = ticket;
+    if (connected && place != null) {
+      place.connect();
+    }
     if (call.nested && !loading) {
       // The loader that made this call may hold the place that this load waits for.
       leaveBulkheadQueue();

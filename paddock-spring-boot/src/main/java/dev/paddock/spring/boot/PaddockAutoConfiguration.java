@@ -11,6 +11,7 @@ import dev.paddock.PaddockListener;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
@@ -129,7 +130,8 @@ public final class PaddockAutoConfiguration {
                     route,
                     properties,
                     builder(properties, listeners, customizers),
-                    listeners.orderedStream().toList()));
+                    listeners.orderedStream().toList(),
+                    LoadLimits.hasPool(beans)));
     return new Protection(beans, properties, adoption);
   }
 

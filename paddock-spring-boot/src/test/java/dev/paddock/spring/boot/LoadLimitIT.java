@@ -17,16 +17,24 @@ import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -40,6 +48,7 @@ final class LoadLimitIT {
   private final PaddockMetrics metrics = PaddockMetrics.of(meters);
   private final List<Instance> started = new ArrayList<>();
   private final HeldQuery held = new HeldQuery(() -> "Tides");
+  private Consumer<AnnotationConfigApplicationContext> beans = context -> {};
 
   @AfterEach
   void stop() {
@@ -57,7 +66,9 @@ final class LoadLimitIT {
                       "paddock.load-limits.db.permits=1",
                       "paddock.load-limits.db.lease-time=1m",
                       "paddock.defaults.load-limit=db")
+                  .and(properties)
                   .applyTo(context);
+              beans.accept(context);
               context.registerBean(PaddockMetrics.class, () -> metrics);
               context.register(LenientErrors.class);
             },
@@ -160,6 +171,41 @@ final class LoadLimitIT {
         Stream.of(Library.Shape.PLAIN, Library.Shape.SYNC, Library.Shape.TWO_CACHES)
             .map(shape -> later(() -> shape.read(library, shape.name(), held)))
             .toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {NATIVE, Instance.ADOPTED})
+  void callersInTransactions_getThePermitThatOthersLeave(String mode) {
+    beans = context -> context.registerBean(DataSource.class, () -> new DriverManagerDataSource());
+    Library here = start(mode, "paddock.load-limits.db.permits=2").library;
+    Library there = start(mode, "paddock.load-limits.db.permits=2").library;
+    // These stand for loads that wait for a connection.
+    var stuck = List.of(later(() -> here.find("1", held)), later(() -> there.find("2", held)));
+    held.awaitRuns(1);
+    eventually(() -> loads("queued") == 1);
+
+    for (Library library : List.of(here, there)) {
+      for (var shape : List.of(Library.Shape.PLAIN, Library.Shape.SYNC)) {
+        String id = UUID.randomUUID().toString();
+        String found = Instance.TRANSACTION.execute(status -> shape.read(library, id, () -> "ran"));
+        assertThat(found).isEqualTo("ran");
+      }
+    }
+    assertThat(held.runs()).isEqualTo(1);
+    held.release();
+    assertThat(stuck).extracting(CompletableFuture::join).containsOnly("Tides");
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void limitOfOne_isReportedIfThereIsAPool(CapturedOutput output) {
+    start(Instance.ADOPTED);
+    assertThat(output).doesNotContain("A limit of 1");
+    beans = context -> context.registerBean(DataSource.class, () -> new DriverManagerDataSource());
+    start(NATIVE, "paddock.caches.books.max-concurrent-loads=1");
+    assertThat(output)
+        .contains(
+            "Raise paddock.caches.books.max-concurrent-loads, paddock.load-limits.db.permits");
   }
 
   @Tag("ci")

@@ -181,14 +181,14 @@ final class ClaimTest {
   void acquirePermit_queuesBehindALoadAndStoresNothing() {
     AdoptedNode a = limitedToOneLoad();
     Grant load = a.grant("k");
-    Claim queued = a.coordinator.acquirePermit(true);
+    Claim queued = a.coordinator.acquirePermit(true, Claimant.UNKNOWN);
     fleet.advance(Duration.ofMillis(500));
     assertThat(queued.waiting()).isDone();
     assertThat(queued.answer()).isNotDone();
 
     a.await(load.skip(null));
     Grant permit = a.granted(queued);
-    Claim next = a.coordinator.acquirePermit(true);
+    Claim next = a.coordinator.acquirePermit(true, Claimant.UNKNOWN);
     fleet.advance(Duration.ofMillis(500));
     assertThat(next.answer()).isNotDone();
     assertThat(permit.isStorable()).isFalse();
@@ -204,7 +204,7 @@ final class ClaimTest {
     a.grant("k");
     a.cache.setEnabled(false);
 
-    assertThat(a.coordinator.acquirePermit(true).answer())
+    assertThat(a.coordinator.acquirePermit(true, Claimant.UNKNOWN).answer())
         .isCompletedWithValue(new Claim.Unstored(null));
   }
 
@@ -213,7 +213,7 @@ final class ClaimTest {
   void grantThatNeverEnds_keepsItsPermitOnlyIfAThreadIsRunningIt(boolean blocking) {
     AdoptedNode a = limitedToOneLoad();
     a.granted(a.coordinator.claim(bytes("k"), blocking, null, Claimant.UNKNOWN));
-    Claim next = a.coordinator.acquirePermit(true);
+    Claim next = a.coordinator.acquirePermit(true, Claimant.UNKNOWN);
 
     fleet.advance(Duration.ofMinutes(30));
 

@@ -68,7 +68,9 @@ final class ClaimApp {
     Writes.Pending pending = writes.pending(bytes(key));
     CompletableFuture<Boolean> trusted =
         pending == null ? completedFuture(true) : pending.settled();
-    pod.call("read " + key, trusted.thenCompose(yes -> yes ? get(key, start) : uncached()));
+    pod.call(
+        "read " + key,
+        trusted.thenCompose(yes -> yes ? get(key, start) : withoutRedis(key, start)));
   }
 
   private CompletableFuture<Boolean> get(String key, long start) {
@@ -77,7 +79,7 @@ final class ClaimApp {
         .handle(
             (found, failure) -> {
               if (failure != null) {
-                return DONE;
+                return withoutRedis(key, start);
               }
               coordinator.onRead(bytes(key), found != null);
               return found == null ? claim(key, start) : check(key, start, found);
@@ -91,8 +93,29 @@ final class ClaimApp {
     return DONE;
   }
 
+  /** Only this process's own writes keep its callers from sharing such a load. */
+  private CompletableFuture<Boolean> withoutRedis(String key, long start) {
+    if (random.nextInt(4) == 0) {
+      return uncached();
+    }
+    return answer(coordinator.claimInProcess(bytes(key), true, Claimant.UNKNOWN))
+        .thenCompose(
+            answer -> {
+              if (!(answer instanceof Grant grant)) {
+                return answer instanceof Claim.Value value
+                    ? check(key, start, value.bytes())
+                    : DONE;
+              }
+              Value value = history.value(pod, key, null);
+              value.unprotected = true;
+              pod.trace(() -> "loads " + value.text + " for " + key + " without Redis");
+              return pause(world.loadMillis)
+                  .thenCompose(loaded -> done(grant.fill(bytes(value.text), world.ttl)));
+            });
+  }
+
   private CompletableFuture<Boolean> uncached() {
-    return answer(coordinator.acquirePermit(true))
+    return answer(coordinator.acquirePermit(true, Claimant.UNKNOWN))
         .thenCompose(
             answer ->
                 answer instanceof Grant permit

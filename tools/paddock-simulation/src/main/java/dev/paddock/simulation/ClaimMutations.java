@@ -36,6 +36,12 @@ final class ClaimMutations {
             "(millis << load.hedges()) + later",
             "millis + later"),
         of(
+            "outage-load-outlives-write",
+            "callers share a load without Redis that began before their own process's write",
+            FENCES,
+            "flights.inProcessKeys().remove(ledger.shown(changed));",
+            ""),
+        of(
             "replay-ignores-later-put",
             "an eviction or its replay deletes although a put has begun since",
             LEDGER,

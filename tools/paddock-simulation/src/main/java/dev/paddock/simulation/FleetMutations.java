@@ -108,8 +108,22 @@ final class FleetMutations {
             "without Redis, each process uses the whole limit",
             ENGINE + "limit/PermitLease.java",
             Worlds.LIMIT,
-            "allowed = share();",
+            "allowed = fallbackShare();",
             "allowed = limit.permits();"),
+        Mutation.of(
+            "no-reserved-permit",
+            "loads without a connection may take every permit",
+            ENGINE + "limit/LoadLimiter.java",
+            Worlds.LIMIT,
+            "reserve == null && limit.permits() > 1",
+            "reserve == null && limit.permits() < 1"),
+        Mutation.of(
+            "reserved-permit-on-top",
+            "the reserved permit is added to the limit",
+            ENGINE + "limit/PermitLease.java",
+            Worlds.LIMIT,
+            "size--;",
+            ""),
         Mutation.of(
             "permit-lent-twice",
             "parallel nested loads all borrow the same permit",

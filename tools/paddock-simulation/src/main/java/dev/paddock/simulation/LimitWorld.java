@@ -179,6 +179,9 @@ final class LimitWorld extends FleetWorld {
     // A per-process limit would be the bottleneck instead.
     if (!isOver() && !draws.used().contains("Builder.maxConcurrentLoads")) {
       new LimitProgress(this).check();
+      if (!isOver() && limit.permits() > 1) {
+        new PoolCycle(this).check();
+      }
     }
   }
 }

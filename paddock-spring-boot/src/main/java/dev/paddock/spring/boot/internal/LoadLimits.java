@@ -7,14 +7,22 @@ package dev.paddock.spring.boot.internal;
 import dev.paddock.LoadLimit;
 import dev.paddock.spring.boot.LoadLimitSettings;
 import dev.paddock.spring.boot.PaddockProperties;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.util.ClassUtils;
 
 /** Turns the load limit properties into limits. */
 public final class LoadLimits {
+  private static final String DATA_SOURCE = "javax.sql.DataSource";
+  private static final String BULKHEAD = ".max-concurrent-loads";
+
   private LoadLimits() {}
 
   /** Returns the limit of a cache, or null if it has none. */
@@ -43,8 +51,19 @@ public final class LoadLimits {
     }
   }
 
-  /** Rejects invalid limits, and warns of those that no cache uses. */
-  public static void check(PaddockProperties properties) {
+  /** Whether methods may take connections from a pool, which callers may hold while they wait. */
+  public static boolean hasPool(ListableBeanFactory beans) {
+    ClassLoader loader = LoadLimits.class.getClassLoader();
+    // By name, because java.sql may be missing from the runtime.
+    return ClassUtils.isPresent(DATA_SOURCE, loader)
+        && BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
+                    beans, ClassUtils.resolveClassName(DATA_SOURCE, loader), true, false)
+                .length
+            > 0;
+  }
+
+  /** Rejects invalid limits, and warns of those that are unused or too small to be safe. */
+  public static void check(PaddockProperties properties, ListableBeanFactory beans) {
     Set<String> unused = new TreeSet<>(properties.getLoadLimits().keySet());
     Stream.concat(Stream.of(""), properties.getCaches().keySet().stream())
         .flatMap(cache -> Stream.ofNullable(forCache(cache, properties)))
@@ -52,6 +71,31 @@ public final class LoadLimits {
     if (!unused.isEmpty()) {
       Logs.of(LoadLimitSettings.class)
           .warn("No cache uses the load limits " + unused + ". Set paddock.defaults.load-limit.");
+    }
+    Map<String, @Nullable Integer> sizes = new TreeMap<>();
+    properties
+        .getLoadLimits()
+        .forEach(
+            (name, limit) ->
+                sizes.put(
+                    "paddock.load-limits." + name + ".permits",
+                    unused.contains(name) ? null : limit.getPermits()));
+    sizes.put("paddock" + BULKHEAD, properties.getMaxConcurrentLoads());
+    sizes.put("paddock.defaults" + BULKHEAD, properties.getDefaults().getMaxConcurrentLoads());
+    properties
+        .getCaches()
+        .forEach(
+            (name, cache) ->
+                sizes.put("paddock.caches." + name + BULKHEAD, cache.getMaxConcurrentLoads()));
+    sizes.values().removeIf(size -> size == null || size > 1);
+    if (!sizes.isEmpty() && hasPool(beans)) {
+      Logs.of(LoadLimitSettings.class)
+          .warn(
+              "A limit of 1 leaves no permit for callers that hold a database connection. If they"
+                  + " fill the pool while the running load needs a connection, all of them wait"
+                  + " until one times out. Raise "
+                  + String.join(", ", sizes.keySet())
+                  + " to at least 2.");
     }
   }
 }

@@ -40,6 +40,7 @@ public final class AdoptedStore {
   private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
   private final Paddock paddock;
   private final boolean cluster;
+  private final boolean hasPool;
   private final AdoptedOutbox outbox = new AdoptedOutbox(this);
   private volatile boolean closed;
 
@@ -47,7 +48,9 @@ public final class AdoptedStore {
       FactoryRoute route,
       PaddockProperties properties,
       Paddock.Builder builder,
-      List<PaddockListener> listeners) {
+      List<PaddockListener> listeners,
+      boolean hasPool) {
+    this.hasPool = hasPool;
     this.route = route;
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
@@ -121,7 +124,11 @@ public final class AdoptedStore {
     try {
       var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
       options.apply(builder);
-      return Optional.of(new AdoptedCache(name, RawValues.build(builder), options.hasMaxWait()));
+      AdoptedCache cache = new AdoptedCache(name, RawValues.build(builder), options.hasMaxWait());
+      if (hasPool) {
+        cache.coordinator().reservePermits();
+      }
+      return Optional.of(cache);
     } catch (RuntimeException e) {
       log.warn("Cache \"" + name + "\" works without stampede protection: " + e.getMessage());
       return Optional.empty();

@@ -67,7 +67,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
 
   @Override
   public void afterSingletonsInstantiated() {
-    LoadLimits.check(properties);
+    LoadLimits.check(properties, beans);
     for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       beans.registerDependentBean(factory, BEAN_NAME);
     }

@@ -8,6 +8,7 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadLimit;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.Workers;
@@ -31,7 +32,9 @@ public final class Permits {
     if (engine == null || engine.configuration().loadLimit() == null) {
       return method.get();
     }
-    CompletableFuture<Claim.Answer> answer = Coordinator.of(engine).acquirePermit(true).answer();
+    Claimant caller = new Claimant(null, HeldConnections.onThisThread(), 0, false);
+    CompletableFuture<Claim.Answer> answer =
+        Coordinator.of(engine).acquirePermit(true, caller).answer();
     await(answer);
     if (answer.isCancelled()) {
       throw new TooManyLoadsException("interrupted while waiting for a load permit");
@@ -54,7 +57,8 @@ public final class Permits {
       return Workers.start(method);
     }
     Coordinator coordinator = Coordinator.of(engine);
-    CompletableFuture<Claim.Answer> answer = coordinator.acquirePermit(false).answer();
+    CompletableFuture<Claim.Answer> answer =
+        coordinator.acquirePermit(false, Claimant.UNKNOWN).answer();
     CompletableFuture<@Nullable Object> result =
         answer
             .handleAsync((found, failure) -> start(permit(answer), method), coordinator.executor())

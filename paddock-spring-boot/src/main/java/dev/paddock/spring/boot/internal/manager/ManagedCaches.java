@@ -8,11 +8,13 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheBuilder;
 import dev.paddock.Paddock;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.PaddockCacheCustomizer;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ValueCodecs;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.OutboxRecorder;
 import java.lang.reflect.Type;
@@ -48,6 +50,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
   private final Map<String, Cache> caches = new ConcurrentHashMap<>();
   private volatile @Nullable Function<String, RedisCacheSettings> springSettings;
   private volatile OutboxRecorder outbox = OutboxRecorder.NONE;
+  private volatile boolean hasPool;
   private volatile List<String> packages = List.of();
 
   public ManagedCaches(
@@ -69,6 +72,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   public void start(ApplicationContext context) {
     springSettings = RedisCacheSettings.of(context);
+    hasPool = LoadLimits.hasPool(context);
     BeanFactory beans = context.getAutowireCapableBeanFactory();
     if (AutoConfigurationPackages.has(beans)) {
       packages = AutoConfigurationPackages.get(beans);
@@ -131,6 +135,9 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       cache = builder.build();
     } catch (IllegalStateException e) {
       throw new InvalidPropertyException("paddock.caches." + name, e);
+    }
+    if (hasPool) {
+      Coordinator.of(cache).reservePermits();
     }
     if (!standardKeys && spring.computesPrefix()) {
       cache.setEnabled(false);

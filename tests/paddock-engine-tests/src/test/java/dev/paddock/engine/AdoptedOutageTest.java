@@ -1,0 +1,136 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static dev.paddock.engine.AdoptedNode.bytes;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.CacheProblem;
+import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.testkit.RequestFate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+
+/** An adopted cache whose application cannot read from Redis. */
+final class AdoptedOutageTest {
+  private static final Throwable TIMEOUT = new TimeoutException();
+
+  private final Fleet fleet = new Fleet();
+  private final AdoptedNode a =
+      new AdoptedNode(fleet, "a", builder -> builder.adaptiveWaiting(true).maxWait(ofSeconds(30)));
+  private final Circuit circuit = a.coordinator.circuit(bytes("k"), 0);
+  private final List<CompletableFuture<Boolean>> probes = new ArrayList<>();
+
+  private Claim claimInProcess() {
+    Claim claim = a.coordinator.claimInProcess(bytes("k"), true, Claimant.UNKNOWN);
+    fleet.env.run();
+    return claim;
+  }
+
+  private void timeOut(int times) {
+    for (int i = 0; i < times; i++) {
+      circuit.timedOut(
+          TIMEOUT,
+          ofSeconds(2),
+          () -> {
+            probes.add(new CompletableFuture<>());
+            return probes.get(probes.size() - 1);
+          });
+    }
+    fleet.env.run();
+  }
+
+  @Test
+  void failedReads_shareOneLoad_andSendNothing() {
+    fleet.advance(ofSeconds(1));
+    fleet.redis.resetCommandCounts();
+    Grant grant = a.granted(claimInProcess());
+    fleet.advance(ofMillis(10));
+    Claim waiter = claimInProcess();
+
+    assertThat(a.fill(grant, "v")).isEqualTo(Grant.Fill.UNPROTECTED);
+
+    assertThat(a.value(waiter)).isEqualTo("v");
+    assertThat(fleet.commands()).isZero();
+    a.granted(claimInProcess()).skip(null).join();
+    fleet.assertAtRest();
+  }
+
+  @Test
+  void callerWhoseReadWorked_getsALeaseBesideTheInProcessLoad() {
+    a.granted(claimInProcess());
+    assertThat(a.fill(a.grant("k"), "v")).isEqualTo(Grant.Fill.STORED);
+  }
+
+  @Test
+  void hungInProcessLoad_isHedged() {
+    a.granted(claimInProcess());
+    Claim older = claimInProcess();
+    Claim newer = claimInProcess();
+    fleet.advance(ofSeconds(6));
+    boolean newerLoads = newer.answer().isDone();
+    a.fill(a.granted(newerLoads ? newer : older), "hedged");
+    assertThat(a.value(newerLoads ? older : newer)).isEqualTo("hedged");
+  }
+
+  @Test
+  void breaker_opensAfterThreeTimeoutsInARow_forThatShardOnly() {
+    timeOut(2);
+    circuit.answered();
+    timeOut(2);
+    circuit.failed(new IllegalStateException("secret"));
+    assertThat(circuit.openedBy()).isNull();
+
+    timeOut(1);
+
+    assertThat(circuit.openedBy()).isSameAs(TIMEOUT);
+    assertThat(a.coordinator.circuit(bytes("k"), 1).openedBy()).isNull();
+    assertThat(a.node.paddock.problems())
+        .extracting(CacheProblem::kind)
+        .containsExactly(CacheProblem.Kind.STORE_UNAVAILABLE);
+  }
+
+  @Test
+  void openBreaker_keepsAFewProbesWaiting_andClosesWithTheFirstReply() {
+    timeOut(3);
+    assertThat(probes).hasSize(1);
+    fleet.advance(ofSeconds(10));
+    assertThat(probes).hasSize(3);
+    probes.get(0).complete(false);
+    fleet.advance(ofSeconds(1));
+    assertThat(probes).hasSize(4);
+    assertThat(circuit.openedBy()).isNotNull();
+
+    probes.get(1).complete(true);
+
+    assertThat(circuit.openedBy()).isNull();
+    assertThat(a.node.events(CacheEvent.BreakerChanged.class))
+        .extracting(CacheEvent.BreakerChanged::open)
+        .containsExactly(true, false);
+    circuit.answered();
+    assertThat(a.node.paddock.problems()).isEmpty();
+    fleet.assertAtRest();
+    assertThat(probes).hasSize(4);
+  }
+
+  @Test
+  void timeoutsOfTheEngine_failNoReadOfTheApplication() {
+    fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+    for (int key = 0; key < 4; key++) {
+      a.fill(a.grant("k" + key), "v");
+    }
+    assertThat(a.node.events(CacheEvent.BreakerChanged.class)).hasSize(1);
+    assertThat(circuit.openedBy()).isNull();
+  }
+}

@@ -1,0 +1,109 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Grant;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Fills each process's connection pool with callers that need a permit, while the permits go to
+ * loads that need a connection. All of them must finish (I20), within the limit (I19).
+ */
+final class PoolCycle {
+  private static final int CONNECTIONS = 2;
+  private static final Duration QUERY = Duration.ofMillis(20);
+  private static final Duration ENOUGH = Duration.ofSeconds(4);
+  private static final Claimant CONNECTED = new Claimant(null, true, 0, false);
+
+  private final LimitWorld world;
+
+  private static final class Pool {
+    private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
+    private int free = CONNECTIONS;
+
+    CompletableFuture<Boolean> borrow() {
+      CompletableFuture<Boolean> connection = new CompletableFuture<>();
+      if (free > 0) {
+        free--;
+        connection.complete(true);
+      } else {
+        waiting.add(connection);
+      }
+      return connection;
+    }
+
+    void giveBack() {
+      if (waiting.isEmpty()) {
+        free++;
+      } else {
+        waiting.remove().complete(true);
+      }
+    }
+  }
+
+  PoolCycle(LimitWorld world) {
+    this.world = world;
+  }
+
+  void check() {
+    world.pods.forEach(pod -> coordinator(pod).reservePermits());
+    List<CompletableFuture<?>> calls = new ArrayList<>();
+    for (Pod pod : world.pods) {
+      Pool pool = new Pool();
+      for (int i = world.random.nextInt(world.limit.permits() + 1); i > 0; i--) {
+        calls.add(pod.call("load without a connection", withoutConnection(pod, pool)));
+      }
+      for (int i = 0; i < 2 * CONNECTIONS; i++) {
+        calls.add(pod.call("load in a transaction", inTransaction(pod, pool)));
+      }
+    }
+    CompletableFuture<?> all = CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new));
+    if (!world.within(ENOUGH, all::isDone) || all.isCompletedExceptionally()) {
+      world.violate(Invariant.I20, "the load limit and a connection pool wait for each other");
+    }
+    world.awaitAnswers();
+  }
+
+  private CompletableFuture<?> withoutConnection(Pod pod, Pool pool) {
+    return permit(pod, Claimant.UNKNOWN)
+        .thenCompose(
+            permit ->
+                pool.borrow().thenCompose(connected -> query(pod, permit)).thenRun(pool::giveBack));
+  }
+
+  private CompletableFuture<?> inTransaction(Pod pod, Pool pool) {
+    return pool.borrow()
+        .thenCompose(connected -> permit(pod, CONNECTED))
+        .thenCompose(permit -> query(pod, permit))
+        .whenComplete((done, failure) -> pool.giveBack());
+  }
+
+  private CompletableFuture<Claim.Answer> permit(Pod pod, Claimant caller) {
+    return coordinator(pod)
+        .acquirePermit(true, caller)
+        .answer()
+        .thenApplyAsync(answer -> answer, pod.machine.executor());
+  }
+
+  private CompletableFuture<Boolean> query(Pod pod, Claim.Answer permit) {
+    return world
+        .query(pod, "a row", QUERY, false, () -> completedFuture(true))
+        .thenCompose(queried -> ((Grant) permit).skip(null).thenApply(returned -> true));
+  }
+
+  private static Coordinator coordinator(Pod pod) {
+    return Coordinator.of(pod.caches.get(LimitWorld.PLAIN));
+  }
+}
