@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.claim;
 
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,10 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param holdsConnection whether the caller holds a database connection that its load would use
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
  * @param sharingFailed whether it has waited for results of this key that it could not use
+ * @param holdsLock whether its thread holds a lock that another thread is waiting for. It is asked
+ *     on any thread, and only when a load is overdue
  */
 public record Claimant(
-    @Nullable Object method, boolean holdsConnection, long waitedNanos, boolean sharingFailed) {
+    @Nullable Object method, boolean holdsConnection, long waitedNanos, boolean sharingFailed, BooleanSupplier holdsLock) {
   public static final Claimant UNKNOWN = new Claimant(null, false, 0, false);
+
+  public Claimant(
+      @Nullable Object method, boolean holdsConnection, long waitedNanos, boolean sharingFailed) {
+    this(method, holdsConnection, waitedNanos, sharingFailed, () -> false);
+  }
 
   /** A loader that describes its caller. */
   public interface Source {
@@ -24,6 +32,6 @@ public record Claimant(
   }
 
   public Claimant afterFailedSharing() {
-    return new Claimant(method, holdsConnection, waitedNanos, true);
+    return new Claimant(method, holdsConnection, waitedNanos, true, holdsLock);
   }
 }

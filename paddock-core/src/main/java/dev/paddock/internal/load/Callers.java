@@ -60,11 +60,12 @@ final class Callers<K, V> {
     late.clear();
   }
 
-  /** Replaces the order of arrival. The first caller loads. */
-  void sortCovered(Comparator<Call<?, ?>> order) {
-    List<Call<K, V>> sorted = covered.stream().sorted(order).toList();
+  /** Moves a covered caller to the front, where it is the first to be asked to load. */
+  void putFirst(Call<K, V> leader) {
+    List<Call<K, V>> before = covered();
     covered.clear();
-    covered.addAll(sorted);
+    covered.add(leader);
+    covered.addAll(before);
   }
 
   boolean isEmpty() {

@@ -78,11 +78,11 @@ final class Hedging<K, V> {
     this.serial = serial;
   }
 
-  /** Covers all callers, and puts them in the order in which they are asked to load. */
+  /** Decides who is asked to load first, if the load replaces another. */
   void chooseLeader() {
-    if (policy.isOn() && (replaces || hedges > 0)) {
+    if (policy.isOn() && (replaces || hedges > 0) && !callers.isEmpty()) {
       callers.coverAll();
-      callers.sortCovered(WaitPolicy.successors(hedges > 0));
+      callers.putFirst(WaitPolicy.successor(callers.covered(), hedges));
     }
   }
 

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import java.util.Collections;
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.internal.claim.Claimant;
@@ -38,9 +39,6 @@ public final class WaitPolicy {
 
   private static final Comparator<Call<?, ?>> NEWEST_FIRST =
       (a, b) -> Long.signum(b.firstStartNanos() - a.firstStartNanos());
-  private static final Comparator<Call<?, ?>> CONNECTIONS_FIRST =
-      Comparator.<Call<?, ?>, Boolean>comparing(call -> !call.claimant().holdsConnection())
-          .thenComparing(NEWEST_FIRST);
 
   private final CacheParts<?, ?> cache;
 
@@ -108,9 +106,20 @@ public final class WaitPolicy {
     return millis + millis / 4 + JITTER_MILLIS;
   }
 
-  /** Orders the callers that could take over a load. The newest has the most time left. */
-  static Comparator<Call<?, ?>> successors(boolean hedge) {
-    return hedge ? CONNECTIONS_FIRST : NEWEST_FIRST;
+  /**
+   * Chooses who loads in place of an earlier load. The newest waiter has the most time left. A hedge
+   * goes first to a waiter that holds what the overdue load may need. Every second one goes to the
+   * oldest, because the newest all lack a resource that older waiters have used up.
+   */
+  static <K, V> Call<K, V> successor(List<Call<K, V>> waiters, int hedges) {
+    if (hedges == 0) {
+      return Collections.min(waiters, NEWEST_FIRST);
+    }
+    return Collections.min(
+        waiters,
+        Comparator.<Call<K, V>, Boolean>comparing(call -> !call.claimant().holdsLock().getAsBoolean())
+            .thenComparing(call -> !call.claimant().holdsConnection())
+            .thenComparing(hedges % 2 == 1 ? NEWEST_FIRST : NEWEST_FIRST.reversed()));
   }
 
   /**

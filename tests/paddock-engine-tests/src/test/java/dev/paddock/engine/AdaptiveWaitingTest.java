@@ -280,6 +280,20 @@ final class AdaptiveWaitingTest {
   }
 
   @Test
+  void hedges_goToALockHolder_thenInTurnToTheOldestAndTheNewestWaiter() {
+    Node node = node();
+    fleet.source.takes = HUNG;
+    for (String name : List.of("first", "oldest", "locking", "other", "newest")) {
+      get(node, "k", name, new Claimant("find", false, 0, false, () -> name.equals("locking")));
+      fleet.advance(ofMillis(10));
+    }
+
+    fleet.advance(ofSeconds(8));
+
+    assertThat(loaders).containsExactly("first", "locking", "oldest", "newest");
+  }
+
+  @Test
   void callOfAnotherMethod_loadsBesideTheHolder_whoseResultIsStored() {
     Node node = node();
     start(node, ofSeconds(3), PLAIN);

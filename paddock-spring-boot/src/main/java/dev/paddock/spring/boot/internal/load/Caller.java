@@ -35,6 +35,10 @@ public final class Caller {
   private final Object method;
   private final @Nullable Object[] args;
   private final long startNanos = System.nanoTime();
+
+  @SuppressWarnings("deprecation") // Its replacement needs Java 19.
+  private final long thread = Thread.currentThread().getId();
+
   private final boolean holdsConnection;
   private final boolean vetoable;
   private final boolean mayHaveWritten;
@@ -135,7 +139,8 @@ public final class Caller {
         method instanceof Method ? method : null,
         holdsConnection,
         System.nanoTime() - startNanos,
-        false);
+        false,
+        () -> ContendedLocks.areHeldBy(thread));
   }
 
   boolean isVetoable() {

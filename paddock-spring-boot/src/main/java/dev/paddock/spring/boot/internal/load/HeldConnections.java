@@ -35,10 +35,8 @@ final class HeldConnections {
     @Nullable Object found = resource;
     try {
       for (Method step : SESSION_IS_CONNECTED) {
-        if (!step.getDeclaringClass().isInstance(found)) {
-          return false;
-        }
-        found = step.invoke(found);
+        // A step does not apply if there is no proxy to unwrap, or to another kind of resource.
+        found = step.getDeclaringClass().isInstance(found) ? step.invoke(found) : found;
       }
     } catch (ReflectiveOperationException closed) {
       return false;
@@ -51,6 +49,7 @@ final class HeldConnections {
     try {
       return List.of(
           method("org.springframework.orm.jpa.EntityManagerHolder", "getEntityManager"),
+          method("org.springframework.orm.jpa.EntityManagerProxy", "getTargetEntityManager"),
           method("org.hibernate.engine.spi.SharedSessionContractImplementor", "getJdbcCoordinator"),
           method("org.hibernate.engine.jdbc.spi.JdbcCoordinator", "getLogicalConnection"),
           method("org.hibernate.resource.jdbc.LogicalConnection", "isPhysicallyConnected"));

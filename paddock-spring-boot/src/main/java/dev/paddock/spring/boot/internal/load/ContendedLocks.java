@@ -1,0 +1,47 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.load;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.lang.management.ThreadMXBean;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Finds the threads that hold a monitor or lock for which another thread is waiting. */
+final class ContendedLocks {
+  /** One snapshot serves all waiters of a key. */
+  private static final long SNAPSHOT_NANOS = 100_000_000L;
+
+  private record Owners(Set<Long> threads, long untilNanos) {}
+
+  private static volatile Owners owners = new Owners(Set.of(), System.nanoTime());
+
+  private ContendedLocks() {}
+
+  static boolean areHeldBy(long thread) {
+    Owners known = owners;
+    if (known.untilNanos - System.nanoTime() <= 0) {
+      known = new Owners(findOwners(), System.nanoTime() + SNAPSHOT_NANOS);
+      owners = known;
+    }
+    return known.threads.contains(thread);
+  }
+
+  /** Takes no stack traces, and so does not pause the JVM. It does not see virtual threads. */
+  private static Set<Long> findOwners() {
+    try {
+      ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+      return Arrays.stream(threads.getThreadInfo(threads.getAllThreadIds()))
+          .filter(Objects::nonNull)
+          .map(ThreadInfo::getLockOwnerId)
+          .collect(Collectors.toSet());
+    } catch (RuntimeException | LinkageError unsupported) {
+      return Set.of();
+    }
+  }
+}
