@@ -71,6 +71,9 @@ final class EverySample {
     for (Degraded.How how : Degraded.How.values()) {
       all.add(new CacheEvent.Degraded(c, KEY, how));
     }
+    for (CacheEvent.ExtraLoad.Cause cause : CacheEvent.ExtraLoad.Cause.values()) {
+      all.add(new CacheEvent.ExtraLoad(c, KEY, cause));
+    }
     all.add(new CacheEvent.LoadRefused(c, KEY));
     all.add(new CacheEvent.OutageServed(c, KEY));
     all.add(new CacheEvent.BreakerChanged(c, KEY, true));

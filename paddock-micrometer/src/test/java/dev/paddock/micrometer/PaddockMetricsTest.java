@@ -144,6 +144,8 @@ final class PaddockMetricsTest {
             "Degraded [paddock.degraded how=fallback]",
             "Degraded [paddock.degraded how=load]",
             "Degraded [paddock.degraded how=stale]",
+            "ExtraLoad [paddock.load.extra cause=hedged]",
+            "ExtraLoad [paddock.load.extra cause=bypassed]",
             "LoadRefused [paddock.load.refused]",
             "OutageServed [cache.gets result=hit, paddock.read result=outage]",
             "BreakerChanged [paddock.breaker.open, paddock.breaker.opened]",

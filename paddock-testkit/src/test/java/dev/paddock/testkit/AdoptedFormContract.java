@@ -256,6 +256,36 @@ abstract class AdoptedFormContract {
         .hasMessageContaining("negative caching");
   }
 
+  @Test
+  void takeover_succeedsOnce_andEitherLoadMayFill() {
+    Load first = acquire(12, 0, 0);
+    assertThat(acquire().reply.note()).as("for a request without a note").isZero();
+    assertThat(acquire(1, 0, 0).reply.note()).isEqualTo(12);
+    harness.await(store.extend(KEY, first.owner, first.reply.epoch(), HOUR, 2 * HOUR, 13));
+    assertThat(acquire(1, 0, 0).reply.note()).isEqualTo(13);
+
+    Load hedge = acquire(22, first.reply.epoch(), 1);
+    AcquireReply loser = acquire(32, first.reply.epoch(), 1).reply;
+
+    assertThat(hedge.reply.status()).isEqualTo(AcquireReply.Status.GRANTED);
+    assertThat(hedge.reply.epoch()).isEqualTo(first.reply.epoch());
+    assertThat(loser.status()).isEqualTo(AcquireReply.Status.WAIT);
+    assertThat(loser.seq()).isEqualTo(2);
+    assertThat(loser.note()).isEqualTo(22);
+    assertThat(loser.noteAgeMillis()).isBetween(0L, HOUR);
+    assertThat(fill(first, "first")).isEqualTo(FillOutcome.STORED_LATE);
+    assertThat(fill(hedge, "hedge")).isEqualTo(STORED);
+    assertThat(text(read())).isEqualTo("hedge");
+  }
+
+  private Load acquire(long note, long epoch, long seq) {
+    String owner = "%032x".formatted(++owners);
+    AcquireRequest request =
+        new AcquireRequest(
+            KEY, owner, HOUR, 2 * HOUR, owners, Mode.NORMAL, false, null, HOUR, note, epoch, seq);
+    return new Load(KEY, owner, harness.await(store.acquire(request)));
+  }
+
   private StoredEntry read() {
     return ((ReadReply.Found) harness.await(store.read(KEY))).entry();
   }

@@ -18,7 +18,11 @@ import org.jspecify.annotations.Nullable;
  *     on any thread, and only when a load is overdue
  */
 public record Claimant(
-    @Nullable Object method, boolean holdsConnection, long waitedNanos, boolean sharingFailed, BooleanSupplier holdsLock) {
+    @Nullable Object method,
+    boolean holdsConnection,
+    long waitedNanos,
+    boolean sharingFailed,
+    BooleanSupplier holdsLock) {
   public static final Claimant UNKNOWN = new Claimant(null, false, 0, false);
 
   public Claimant(

@@ -11,7 +11,6 @@ import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.store.EngineContext;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

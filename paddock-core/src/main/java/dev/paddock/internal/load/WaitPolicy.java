@@ -4,13 +4,13 @@
  */
 package dev.paddock.internal.load;
 
-import java.util.Collections;
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.load.LoadNote.Phase;
 import dev.paddock.spi.StoreKey;
 import java.lang.reflect.Method;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -107,9 +107,9 @@ public final class WaitPolicy {
   }
 
   /**
-   * Chooses who loads in place of an earlier load. The newest waiter has the most time left. A hedge
-   * goes first to a waiter that holds what the overdue load may need. Every second one goes to the
-   * oldest, because the newest all lack a resource that older waiters have used up.
+   * Chooses who loads in place of an earlier load. The newest waiter has the most time left. A
+   * hedge goes first to a waiter that holds what the overdue load may need. Every second one goes
+   * to the oldest, because the newest all lack a resource that older waiters have used up.
    */
   static <K, V> Call<K, V> successor(List<Call<K, V>> waiters, int hedges) {
     if (hedges == 0) {
@@ -117,7 +117,8 @@ public final class WaitPolicy {
     }
     return Collections.min(
         waiters,
-        Comparator.<Call<K, V>, Boolean>comparing(call -> !call.claimant().holdsLock().getAsBoolean())
+        Comparator.<Call<K, V>, Boolean>comparing(
+                call -> !call.claimant().holdsLock().getAsBoolean())
             .thenComparing(call -> !call.claimant().holdsConnection())
             .thenComparing(hedges % 2 == 1 ? NEWEST_FIRST : NEWEST_FIRST.reversed()));
   }

@@ -32,6 +32,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 final class Instance implements AutoCloseable {
   static final String ADOPTED = "spring.cache.type=redis";
   static final String WITHOUT_PADDOCK = "paddock.enabled=false";
+  static final String DEFAULT_WAITING = "test.waiting=default";
   static final TransactionTemplate TRANSACTION =
       new TransactionTemplate(
           new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
@@ -63,6 +64,10 @@ final class Instance implements AutoCloseable {
             "paddock.defaults.max-load-time=" + WaitCounter.MAX_LOAD_TIME)
         .and(properties)
         .applyTo(context);
+    if (!List.of(properties).contains(DEFAULT_WAITING)) {
+      // Tests hold a load for as long as a slow machine needs to gather its waiters.
+      TestPropertyValues.of("paddock.defaults.adaptive-waiting=false").applyTo(context);
+    }
     context.register(Setup.class, Library.class);
     context.registerBean(WaitCounter.class, () -> waits);
     beans.accept(context);

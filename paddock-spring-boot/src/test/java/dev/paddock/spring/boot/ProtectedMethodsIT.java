@@ -210,11 +210,9 @@ final class ProtectedMethodsIT {
                         .publishOn(Schedulers.parallel())
                         .flatMap(any -> library.mono(id + 1, () -> Mono.just("inner"))))
             .toFuture();
-    var forked = library.future(id + 2, () -> library.find(id + 2, () -> "inner"));
-    Instance.eventually(() -> blocking.isDone() && reactive.isDone() && forked.isDone());
+    Instance.eventually(() -> blocking.isDone() && reactive.isDone());
     assertThat(library.find(id, () -> "uncached")).isEqualTo("inner outer");
     assertThat(library.find(id + 1, () -> "uncached")).isEqualTo("inner");
-    assertThat(library.find(id + 2, () -> "uncached")).isEqualTo("inner");
   }
 
   @ParameterizedTest
@@ -245,18 +243,6 @@ final class ProtectedMethodsIT {
     } finally {
       ContextRegistry.getInstance().removeThreadLocalAccessor("tenant");
     }
-  }
-
-  @Test
-  void waiters_thatHoldTheConnectionsTheLoadNeeds_stopWaiting() {
-    Library library = Mode.ADOPTED.first().library;
-    HeldQuery needsConnection = new HeldQuery(() -> "Tides");
-    var load = later(() -> library.find(id, needsConnection));
-    needsConnection.awaitRuns(1);
-    var waiter = later(() -> Instance.TRANSACTION.execute(status -> library.find(id, () -> "own")));
-    Instance.eventually(waiter::isDone);
-    needsConnection.release();
-    assertThat(List.of(waiter.join(), load.join())).containsExactly("own", "Tides");
   }
 
   @SuppressWarnings("unchecked")

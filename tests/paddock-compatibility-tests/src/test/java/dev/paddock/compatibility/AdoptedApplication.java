@@ -75,6 +75,7 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
             "spring.data.redis.url=" + redisUri,
             "spring.cache.redis.time-to-live=1h",
             "paddock.defaults.lease-time=5m",
+            "paddock.defaults.adaptive-waiting=false",
             "paddock.defaults.max-load-time=1h",
             "paddock.caches.cooling.cool-down=1h",
             "paddock.load-limits.database.permits=2",

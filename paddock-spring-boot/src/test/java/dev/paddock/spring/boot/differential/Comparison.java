@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /** The two runs of one seed, and their verdict. */
 final class Comparison {
@@ -22,8 +23,11 @@ final class Comparison {
   private final long seed;
   private final History control;
   private final History adopted;
+  private final @Nullable BoundedWait bound;
 
-  Comparison(long seed) {
+  /** With a bound, the held loads hang once, which takes seconds. */
+  Comparison(long seed, @Nullable BoundedWait bound) {
+    this.bound = bound;
     SplittableRandom random = new SplittableRandom(seed);
     this.seed = seed;
     this.application = Application.draw(random.split());
@@ -47,12 +51,15 @@ final class Comparison {
 
   private List<String> violations() {
     List<String> violations = new ArrayList<>();
-    Runner.run(schedule, control, TIMEOUT);
+    Runner.run(schedule, control, TIMEOUT, bound);
     Invariant.checkAll(control)
         .forEach(each -> violations.add("WITHOUT PADDOCK, so the test is wrong: " + each));
-    Runner.run(schedule, adopted, TIMEOUT);
+    Runner.run(schedule, adopted, TIMEOUT, bound);
     violations.addAll(Invariant.checkAll(adopted));
     violations.addAll(extraTimeouts());
+    if (bound != null) {
+      bound.violation().ifPresent(violations::add);
+    }
     return violations;
   }
 
@@ -64,8 +71,8 @@ final class Comparison {
     }
     History without = new History(application, false);
     History with = new History(application, true);
-    Runner.run(schedule, without, CONFIRMING_TIMEOUT);
-    Runner.run(schedule, with, CONFIRMING_TIMEOUT);
+    Runner.run(schedule, without, CONFIRMING_TIMEOUT, null);
+    Runner.run(schedule, with, CONFIRMING_TIMEOUT, null);
     Map<String, String> confirmed = NoExtraTimeout.suspects(without, with, CONFIRMING_TIMEOUT);
     confirmed.keySet().retainAll(suspects);
     return confirmed.values();

@@ -31,6 +31,7 @@ final class Runner {
   private final Database database;
   private final Duration timeout;
   private final Leftovers leftovers;
+  private final @Nullable BoundedWait bound;
   private final ExecutorService workers = Executors.newCachedThreadPool(Runner::daemon);
   private final List<Node> nodes = new ArrayList<>();
   private final Map<Integer, Caller> callers = new HashMap<>();
@@ -39,7 +40,13 @@ final class Runner {
   private long faultStart;
   private boolean outageInScene;
 
-  private Runner(History history, Deployment redis, Database database, Duration timeout) {
+  private Runner(
+      History history,
+      Deployment redis,
+      Database database,
+      Duration timeout,
+      @Nullable BoundedWait bound) {
+    this.bound = bound;
     this.history = history;
     this.redis = redis;
     this.database = database;
@@ -48,10 +55,11 @@ final class Runner {
   }
 
   /** Fills the history. The timeout is that of an impatient application. */
-  static void run(Schedule schedule, History history, Duration timeout) {
+  static void run(
+      Schedule schedule, History history, Duration timeout, @Nullable BoundedWait bound) {
     try (Deployment redis = new Deployment(history.application);
         Database database = new Database()) {
-      new Runner(history, redis, database, timeout).play(schedule);
+      new Runner(history, redis, database, timeout, bound).play(schedule);
     }
   }
 
@@ -91,6 +99,9 @@ final class Runner {
     if (step instanceof Step.Start start) {
       start(start);
     } else if (step instanceof Step.Release release) {
+      if (bound != null && fault == null && !outageInScene) {
+        bound.beforeOpening(release.id(), history, callers.values());
+      }
       callers.get(release.id()).release();
       awaitRest(List.copyOf(callers.values()));
     } else if (step instanceof Step.Cancel cancel) {

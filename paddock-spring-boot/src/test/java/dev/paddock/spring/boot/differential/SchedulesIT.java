@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.differential;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +23,6 @@ final class SchedulesIT {
   @ParameterizedTest(name = "seed {0}: {1}")
   @CsvSource({
     "4, absent rows and a method that evicts its own key",
-    "6, two instances on Jedis",
     "167, a load that runs across the commit of an eviction",
     "1747, a reactive put after a clear",
     "511, a cancelled load with a failure backoff",
@@ -39,14 +40,23 @@ final class SchedulesIT {
     "58, connection factories are rebuilt",
   })
   void schedule_fixedSeed_isNoWorseWithPaddock(long seed) {
-    new Comparison(seed).verify();
+    new Comparison(seed, null).verify();
+  }
+
+  @Tag("ci")
+  @ParameterizedTest(name = "seed {0}: {1}")
+  @CsvSource("6, two instances on Jedis")
+  void schedule_fixedSeedWithAHungLoad_boundsEveryWait(long seed) {
+    BoundedWait bound = new BoundedWait();
+    new Comparison(seed, bound).verify();
+    assertThat(bound.wasChecked()).as("a call waited for a hung load").isTrue();
   }
 
   @Tag("full")
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("freshSeeds")
   void schedule_freshSeed_isNoWorseWithPaddock(long seed) {
-    new Comparison(seed).verify();
+    new Comparison(seed, new BoundedWait()).verify();
   }
 
   static LongStream freshSeeds() {

@@ -32,6 +32,7 @@ final class TrendingPostsIT {
     "--paddock.require-redis=true",
     "--paddock.connect-timeout=3m",
     "--paddock.command-timeout=1m",
+    "--paddock.defaults.adaptive-waiting=false",
     "--paddock.caches.trending.time-to-live=1h",
     "--paddock.caches.trending.lease-time=1m",
     "--paddock.caches.trending.max-load-time=5m",

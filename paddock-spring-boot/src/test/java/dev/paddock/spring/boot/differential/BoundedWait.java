@@ -1,0 +1,85 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.differential;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Lets the held loads of a run hang once, and checks the bound on the guarantees page: a call that
+ * has got on without Paddock must have its answer, or have started its own load, within that bound.
+ */
+final class BoundedWait {
+  private static final Duration NO_HISTORY = Duration.ofSeconds(5);
+  private static final Duration HEAD_START = Duration.ofMillis(100);
+
+  /** More would take minutes. */
+  private static final int MAX_HUNG_LOADS = 2;
+
+  /** For each gate, the calls that had got on when the run without Paddock opened it. */
+  private final Map<Integer, Set<String>> unblocked = new HashMap<>();
+
+  private Optional<String> violation = Optional.empty();
+  private boolean checked;
+
+  /** Whether a call was in fact waiting for a hung load. */
+  boolean wasChecked() {
+    return checked;
+  }
+
+  Optional<String> violation() {
+    return violation;
+  }
+
+  void beforeOpening(int gate, History history, Collection<Caller> callers) {
+    if (!history.withPaddock) {
+      unblocked.put(
+          gate,
+          history.calls.stream()
+              .filter(BoundedWait::gotOn)
+              .map(call -> call.name)
+              .collect(Collectors.toSet()));
+      return;
+    }
+    List<Call> waiting =
+        callers.stream()
+            .map(caller -> caller.call)
+            .filter(call -> !gotOn(call) && call.start != Call.NEVER)
+            .filter(call -> unblocked.getOrDefault(gate, Set.of()).contains(call.name))
+            .toList();
+    long hung = callers.stream().filter(Caller::isHeld).count();
+    if (checked || waiting.isEmpty() || hung > MAX_HUNG_LOADS) {
+      return;
+    }
+    checked = true;
+    Duration bound = hedgeTime(history).multipliedBy((1L << hung) - 1);
+    // The grace covers a slow machine, and is far below max-load-time.
+    if (!Waits.within(
+        bound.plus(Waits.GRACE), () -> waiting.stream().allMatch(BoundedWait::gotOn))) {
+      violation = Optional.of("unbounded wait: one of " + waiting + " waited beyond " + bound);
+    }
+  }
+
+  private static boolean gotOn(Call call) {
+    return call.ended() || call.loaded();
+  }
+
+  /** No method's usual time is above that of the slowest call so far. */
+  private static Duration hedgeTime(History history) {
+    return history.calls.stream()
+        .map(call -> call.took.multipliedBy(3))
+        .filter(time -> time.compareTo(NO_HISTORY) > 0)
+        .max(Comparator.naturalOrder())
+        .orElse(NO_HISTORY)
+        .plus(HEAD_START);
+  }
+}
