@@ -1,7 +1,6 @@
 /** Paddock's public API and the fill engine. */
 @org.jspecify.annotations.NullMarked
 module dev.paddock.core {
-  requires HdrHistogram;
   requires com.github.benmanes.caffeine;
   requires static transitive org.jspecify;
 

@@ -13,8 +13,6 @@ import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.PackedHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +31,7 @@ final class LeaseSizing {
   static final int SLICES = 6;
 
   private static final int FACTOR = 2;
-  private static final double PERCENTILE = 99;
+  private static final int PERCENTILE = 99;
 
   /** The percentile is worked out no more often, for a busy cache loads a lot. */
   private static final long RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -77,11 +75,6 @@ final class LeaseSizing {
     this.sliceEndNanos = env.nanoTime() + SLICE.toNanos();
   }
 
-  /** Milliseconds with two digits; grows with the longest load. */
-  private static Histogram newHistogram() {
-    return new PackedHistogram(2);
-  }
-
   /** How long the next lease lasts, in milliseconds. */
   long leaseMillis() {
     return leaseMillis;
@@ -108,10 +101,10 @@ final class LeaseSizing {
       slide(now);
       Histogram current = slices[slice];
       if (current == null) {
-        current = newHistogram();
+        current = new Histogram();
         slices[slice] = current;
       }
-      current.recordValue(millis);
+      current.record(millis);
       countedLoads++;
       // The first ones count one by one: then it matters most, and it costs least.
       if (countedLoads >= MIN_LOADS
@@ -136,14 +129,14 @@ final class LeaseSizing {
   }
 
   private void recount() {
-    Histogram sum = new Histogram(2);
+    Histogram sum = new Histogram();
     for (Histogram one : slices) {
       if (one != null) {
         sum.add(one);
       }
     }
-    if (sum.getTotalCount() >= MIN_LOADS) {
-      long wanted = sum.getValueAtPercentile(PERCENTILE) * FACTOR;
+    if (sum.count() >= MIN_LOADS) {
+      long wanted = sum.percentile(PERCENTILE) * FACTOR;
       leaseMillis = Math.min(Math.max(wanted, floorMillis), capMillis);
     }
   }
