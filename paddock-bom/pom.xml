@@ -90,6 +90,16 @@
       </dependency>
       <dependency>
         <groupId>dev.paddock</groupId>
+        <artifactId>paddock-spring-boot-adopt</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.paddock</groupId>
+        <artifactId>paddock-spring-boot-manager</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.paddock</groupId>
         <artifactId>paddock-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.paddock</groupId>
@@ -9,7 +10,7 @@
 
   <artifactId>paddock-spring-boot-starter</artifactId>
   <name>${project.artifactId}</name>
-  <description>Dependencies of an application on Spring Boot 4.0 or 3.5 that caches with Paddock.</description>
+  <description>Dependencies of an application on Spring Boot 3.5 or later that caches with Paddock.</description>
 
   <properties>
     <!-- Spring Boot's versions count here, as in an application, also where ours are newer. -->
@@ -32,6 +33,7 @@
     </dependencies>
   </dependencyManagement>
 
+  <!-- Gradle reads src/gradle/module.json instead, whose versions yield to the application's. Change both. -->
   <dependencies>
     <dependency>
       <groupId>dev.paddock</groupId>
@@ -43,6 +45,15 @@
           <artifactId>lettuce-core</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <!-- Listed again, because Maven may take paddock-spring-boot from paddock-spring-boot-adopt, without its dependencies. -->
+    <dependency>
+      <groupId>dev.paddock</groupId>
+      <artifactId>paddock-spring-boot-manager</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.paddock</groupId>
@@ -63,7 +74,62 @@
   </dependencies>
 
   <build>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>flatten-maven-plugin</artifactId>
+          <configuration>
+            <!-- The comment at the top makes Gradle look for the module file. -->
+            <keepCommentsInPom>true</keepCommentsInPom>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>gradle-module</id>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <phase>process-resources</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>src/gradle</directory>
+                  <filtering>true</filtering>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.6.2</version>
+        <executions>
+          <execution>
+            <id>gradle-module</id>
+            <goals>
+              <goal>attach-artifact</goal>
+            </goals>
+            <configuration>
+              <artifacts>
+                <artifact>
+                  <file>${project.build.directory}/module.json</file>
+                  <type>module</type>
+                </artifact>
+              </artifacts>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

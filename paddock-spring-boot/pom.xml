@@ -9,7 +9,7 @@
 
   <artifactId>paddock-spring-boot</artifactId>
   <name>${project.artifactId}</name>
-  <description>Spring's cache on Paddock, for Spring Boot 4.0 and 3.5.</description>
+  <description>Spring's cache and locks on Paddock.</description>
 
   <properties>
     <skipITs>false</skipITs>
@@ -52,6 +52,10 @@
     <dependency>
       <groupId>dev.paddock</groupId>
       <artifactId>paddock-redis-lettuce</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.paddock</groupId>
+      <artifactId>paddock-spring-boot-manager</artifactId>
     </dependency>
     <dependency>
       <groupId>io.lettuce</groupId>

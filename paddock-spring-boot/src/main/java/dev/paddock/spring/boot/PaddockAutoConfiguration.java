@@ -10,8 +10,11 @@ import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spi.StoreFactory;
+import dev.paddock.spring.boot.internal.Artifacts;
 import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.LoadLimits;
+import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
@@ -33,7 +36,9 @@ import dev.paddock.spring.boot.internal.manager.SubscriberContexts;
 import dev.paddock.spring.boot.internal.outbox.OutboxHooks;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -46,6 +51,7 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -82,8 +88,9 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Adopts the application's Redis caches, or provides Paddock's own cache manager if the application
  * defines no manager and does not set {@code spring.cache.type}. That manager also enables caching,
- * as {@link EnableCaching} does. The {@link Paddock} and {@link LeaseLock} beans connect when they
- * are first needed, and back off where the application defines its own.
+ * as {@link EnableCaching} does. It is never provided through {@code paddock-spring-boot-adopt}
+ * alone, or before Spring Boot 3.5. The {@link Paddock} and {@link LeaseLock} beans connect when
+ * they are first needed, and back off where the application defines its own.
  *
  * <p>The names of Spring Boot's own configurations are given as text, because they differ between
  * its versions 3 and 4.
@@ -199,10 +206,28 @@ public final class PaddockAutoConfiguration {
     return builder.build();
   }
 
+  /** Explains why there is no {@link CachingConfiguration}. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
+  @Conditional(OwnManagerUnsupported.class)
+  static final class OldBootConfiguration implements SmartInitializingSingleton {
+    OldBootConfiguration() {}
+
+    @Override
+    public void afterSingletonsInstantiated() {
+      Logs.of(PaddockAutoConfiguration.class)
+          .warn(
+              "Paddock's own cache manager needs Spring Boot 3.5 or later, and this is "
+                  + SpringBootVersion.getVersion()
+                  + ". Spring Boot's manager is used instead, which needs @EnableCaching."
+                  + " Depend on paddock-spring-boot-adopt to make that choice explicit.");
+    }
+  }
+
   /** Spring's cache. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
-  @Conditional(NoOtherCacheType.class)
+  @Conditional(OwnManager.class)
   static final class CachingConfiguration {
     CachingConfiguration() {}
 
@@ -253,11 +278,8 @@ public final class PaddockAutoConfiguration {
 
     @Bean
     StartCheck paddockStartCheck(
-        CacheMethods methods,
-        PaddockCacheManager manager,
-        PaddockProperties properties,
-        Environment environment) {
-      return new StartCheck(methods, manager, properties.getCaches().keySet(), environment);
+        CacheMethods methods, PaddockCacheManager manager, Environment environment) {
+      return new StartCheck(methods, manager, environment);
     }
 
     /** Switches caching on where the application does not. */
@@ -273,6 +295,19 @@ public final class PaddockAutoConfiguration {
     }
   }
 
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static SmartInitializingSingleton paddockOutboxCheck(Environment environment) {
+    return () -> {
+      if (!Capabilities.TRANSACTION_LISTENERS && OutboxConfiguration.isWanted(environment)) {
+        Logs.of(PaddockAutoConfiguration.class)
+            .warn(
+                "The outbox is off, because it needs the transaction listeners of Spring Boot 3.2"
+                    + " or later. A crash after a commit can lose an eviction, as without Paddock.");
+      }
+    };
+  }
+
   /** The transactional outbox. */
   @Configuration(proxyBeanMethods = false)
   @Conditional(OutboxConfiguration.Enabled.class)
@@ -283,10 +318,14 @@ public final class PaddockAutoConfiguration {
     static final class Enabled implements Condition {
       @Override
       public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-        return Binder.get(context.getEnvironment())
-            .bind("paddock.outbox.enabled", Boolean.class)
-            .orElseGet(() -> false);
+        return Capabilities.TRANSACTION_LISTENERS && isWanted(context.getEnvironment());
       }
+    }
+
+    static boolean isWanted(Environment environment) {
+      return Binder.get(environment)
+          .bind("paddock.outbox.enabled", Boolean.class)
+          .orElseGet(() -> false);
     }
 
     @Bean
@@ -319,8 +358,11 @@ public final class PaddockAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    PaddockMetrics paddockMetrics(MeterRegistry registry) {
-      return PaddockMetrics.of(registry);
+    PaddockMetrics paddockMetrics(MeterRegistry registry, ConfigurableBeanFactory beans) {
+      // Spring Boot already reports cache.gets for the application's own caches.
+      return PaddockMetrics.newBuilder(registry)
+          .springNames(!adoptsOnly(beans.getBeanClassLoader()))
+          .build();
     }
   }
 
@@ -377,13 +419,28 @@ public final class PaddockAutoConfiguration {
     }
   }
 
-  /** Not where the application names a cache of Spring Boot's. */
-  static final class NoOtherCacheType implements Condition {
-    NoOtherCacheType() {}
+  private static boolean adoptsOnly(@Nullable ClassLoader loader) {
+    return Artifacts.adoptsOnly(
+        Objects.requireNonNullElse(loader, PaddockAutoConfiguration.class.getClassLoader()));
+  }
 
+  /** Not where the application names a cache of Spring Boot's, or only wants adoption. */
+  private static boolean wantsOwnManager(ConditionContext context) {
+    return !context.getEnvironment().containsProperty("spring.cache.type")
+        && !adoptsOnly(context.getClassLoader());
+  }
+
+  static final class OwnManager implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return !context.getEnvironment().containsProperty("spring.cache.type");
+      return wantsOwnManager(context) && Capabilities.supportsOwnManager();
+    }
+  }
+
+  static final class OwnManagerUnsupported implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return wantsOwnManager(context) && !Capabilities.supportsOwnManager();
     }
   }
 
@@ -397,7 +454,7 @@ public final class PaddockAutoConfiguration {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-      return bean.getClass() == CacheInterceptor.class
+      return bean.getClass() == CacheInterceptor.class && Capabilities.INTERCEPTOR_OBSTACLE == null
           ? new ProtectingCacheInterceptor(
               (CacheInterceptor) bean,
               beans,

@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Bean;
 @AutoConfiguration(after = PaddockAutoConfiguration.class)
 @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
 @ConditionalOnBean(Paddock.class)
-@ConditionalOnAvailableEndpoint(PaddockEndpoint.class)
+@ConditionalOnAvailableEndpoint(endpoint = PaddockEndpoint.class)
 public final class PaddockEndpointAutoConfiguration {
   /** Made by Spring. */
   public PaddockEndpointAutoConfiguration() {}

@@ -30,7 +30,8 @@ public enum ResultKind {
   private static final Map<Method, ResultKind> KNOWN = new ConcurrentReferenceHashMap<>();
 
   public static ResultKind of(Method method) {
-    return requireNonNull(KNOWN.computeIfAbsent(method, ResultKind::classify));
+    ResultKind kind = requireNonNull(KNOWN.computeIfAbsent(method, ResultKind::classify));
+    return kind == BLOCKING || Capabilities.ASYNC_RESULTS ? kind : UNSUPPORTED;
   }
 
   private static ResultKind classify(Method method) {

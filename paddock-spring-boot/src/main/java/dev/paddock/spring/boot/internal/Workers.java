@@ -13,10 +13,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 import reactor.core.scheduler.Schedulers;
 
 /** Thread pools, and waiting for their results. */
 public final class Workers {
+  private static final boolean HAS_REACTOR =
+      ClassUtils.isPresent("reactor.core.scheduler.Schedulers", Workers.class.getClassLoader());
+
   private Workers() {}
 
   /** Returns a bounded pool of daemon threads that end when idle and inherit no thread-locals. */
@@ -40,7 +44,7 @@ public final class Workers {
 
   /** Whether this thread is an event loop of Reactor or Netty. */
   static boolean onEventLoop() {
-    return Schedulers.isInNonBlockingThread()
+    return (HAS_REACTOR && Schedulers.isInNonBlockingThread())
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 

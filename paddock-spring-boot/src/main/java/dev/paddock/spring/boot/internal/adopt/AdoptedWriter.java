@@ -70,6 +70,13 @@ public final class AdoptedWriter implements MethodInterceptor {
     return own != null && own.binding != null;
   }
 
+  /** Whether a writer is adopted, and methods that return futures or publishers are protected. */
+  public static boolean protectsAsyncResults(RedisCacheWriter writer) {
+    AdoptedWriter own = of(writer);
+    WriterBinding known = own == null ? null : own.binding;
+    return known != null && known.isDirect() && writer.supportsAsyncRetrieve();
+  }
+
   RedisCacheWriter target() {
     return target;
   }
@@ -100,7 +107,7 @@ public final class AdoptedWriter implements MethodInterceptor {
           : call.proceed();
     }
     WriterBinding writer = binding();
-    AdoptedCache cache = writer == null ? null : writer.store().cache(name);
+    AdoptedCache cache = writer == null ? null : writer.cache(name);
     if (writer == null || cache == null) {
       boolean skipped =
           WriteIntent.current() == WriteIntent.RECORD

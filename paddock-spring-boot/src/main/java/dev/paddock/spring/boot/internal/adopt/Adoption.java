@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringInternals;
@@ -36,6 +37,7 @@ public final class Adoption implements AutoCloseable {
 
   private final PaddockProperties properties;
   private final Function<FactoryRoute, AdoptedStore> opener;
+  private final CacheNames names;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<RedisConnectionFactory, AdoptedStore> stores = new ConcurrentHashMap<>();
   private final Map<RedisCacheWriter, RedisCacheWriter> proxies = weakMap();
@@ -47,6 +49,11 @@ public final class Adoption implements AutoCloseable {
   public Adoption(PaddockProperties properties, Function<FactoryRoute, AdoptedStore> opener) {
     this.properties = properties;
     this.opener = opener;
+    this.names = new CacheNames(properties.getCaches().keySet());
+  }
+
+  public CacheNames names() {
+    return names;
   }
 
   private static <K, V> Map<K, V> weakMap() {
@@ -95,7 +102,7 @@ public final class Adoption implements AutoCloseable {
       // A StoreException gets here only with paddock.require-redis.
       throw e;
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
-      String reason = writer.getClass().getName() + " cannot be adopted: " + e.getMessage();
+      String reason = writer.getClass().getName() + " cannot be adopted: " + explain(e);
       if (refusals.put(writer.getClass(), reason) == null) {
         log.warn(reason + ". Its caches work as before, without stampede protection.");
       }
@@ -104,14 +111,26 @@ public final class Adoption implements AutoCloseable {
     }
   }
 
+  /** A linkage error's message is only a name. */
+  private static @Nullable String explain(Throwable failure) {
+    return failure instanceof LinkageError
+        ? "this version of Spring or of the Redis client lacks something that Paddock needs ("
+            + failure
+            + ")"
+        : failure.getMessage();
+  }
+
   private static RedisCacheWriter unwrapped(RedisCacheWriter writer) {
     AdoptedWriter proxy = AdoptedWriter.of(writer);
     return proxy == null ? writer : proxy.target();
   }
 
   private WriterBinding bind(RedisCacheWriter writer, Object owner) {
+    if (Capabilities.WRITER_OBSTACLE != null) {
+      throw new IllegalStateException(Capabilities.WRITER_OBSTACLE);
+    }
     AdoptedStore store = store(factoryOf(writer), SpringInternals.writesInBackground(writer));
-    WriterBinding binding = new WriterBinding(writer, store, owner);
+    WriterBinding binding = new WriterBinding(writer, store, owner, names);
     store.outbox().register(binding);
     return binding;
   }

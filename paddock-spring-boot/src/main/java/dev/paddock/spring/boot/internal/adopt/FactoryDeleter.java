@@ -58,7 +58,7 @@ class FactoryDeleter extends RedisDeleter {
         .<@Nullable Long>send(
             null,
             connection -> connection.keyCommands().del(key),
-            connection -> connection.keyCommands().unlink(ByteBuffer.wrap(key)));
+            () -> connection -> connection.keyCommands().unlink(ByteBuffer.wrap(key)));
   }
 
   @Override
@@ -69,11 +69,16 @@ class FactoryDeleter extends RedisDeleter {
         .<@Nullable Object>send(
             null,
             connection -> connection.scriptingCommands().eval(script, ReturnType.VALUE, 1, all),
-            connection ->
-                connection
-                    .scriptingCommands()
-                    .eval(ByteBuffer.wrap(script), ReturnType.VALUE, 1, FactoryTransport.wrap(all))
-                    .singleOrEmpty());
+            () ->
+                connection ->
+                    connection
+                        .scriptingCommands()
+                        .eval(
+                            ByteBuffer.wrap(script),
+                            ReturnType.VALUE,
+                            1,
+                            FactoryTransport.wrap(all))
+                        .singleOrEmpty());
   }
 
   @Override
@@ -102,7 +107,7 @@ class FactoryDeleter extends RedisDeleter {
         .send(
             null,
             connection -> sweep(connection.keyCommands(), pattern, options, sweep),
-            connection -> sweep(connection.keyCommands(), pattern, options, sweep))
+            () -> connection -> Reactive.sweep(connection.keyCommands(), pattern, options, sweep))
         .thenAccept(count -> deleted.accept(count.intValue()));
   }
 
@@ -127,25 +132,28 @@ class FactoryDeleter extends RedisDeleter {
     return count;
   }
 
-  private static Mono<Long> sweep(
-      ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, Sweep sweep) {
-    Flux<ByteBuffer> keys =
-        scan == null
-            ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)
-            : redis.scan(scan);
-    // A failed scan must not end the sweep while a batch is still being deleted.
-    return keys.map(ByteUtils::getBytes)
-        .buffer(BATCH)
-        .concatMapDelayError(
-            found -> {
-              List<ByteBuffer> due =
-                  sweep.beginBatch(found).stream().map(ByteBuffer::wrap).toList();
-              return (due.isEmpty() ? Mono.just(0L) : redis.mUnlink(due))
-                  .doOnTerminate(sweep::endBatch);
-            },
-            false,
-            1)
-        .reduce(0L, Long::sum);
+  /** A class of its own, because the JVM cannot verify it without Reactor. */
+  private static final class Reactive {
+    static Mono<Long> sweep(
+        ReactiveKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, Sweep sweep) {
+      Flux<ByteBuffer> keys =
+          scan == null
+              ? redis.keys(ByteBuffer.wrap(pattern)).flatMapIterable(all -> all)
+              : redis.scan(scan);
+      // A failed scan must not end the sweep while a batch is still being deleted.
+      return keys.map(ByteUtils::getBytes)
+          .buffer(BATCH)
+          .concatMapDelayError(
+              found -> {
+                List<ByteBuffer> due =
+                    sweep.beginBatch(found).stream().map(ByteBuffer::wrap).toList();
+                return (due.isEmpty() ? Mono.just(0L) : redis.mUnlink(due))
+                    .doOnTerminate(sweep::endBatch);
+              },
+              false,
+              1)
+          .reduce(0L, Long::sum);
+    }
   }
 
   @Override

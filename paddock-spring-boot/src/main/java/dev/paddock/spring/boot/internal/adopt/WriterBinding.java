@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.adopt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.claim.Deleter;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
@@ -33,6 +34,7 @@ public final class WriterBinding {
   private final RedisCacheWriter uncounted;
   private final CacheStatisticsCollector statistics;
   private final AdoptedStore store;
+  private final CacheNames names;
   private final boolean direct;
   private final boolean background;
   private final int scanBatchSize;
@@ -40,7 +42,7 @@ public final class WriterBinding {
   /** The cache or manager in which the writer was found. */
   private final Object owner;
 
-  WriterBinding(RedisCacheWriter target, AdoptedStore store, Object owner) {
+  WriterBinding(RedisCacheWriter target, AdoptedStore store, Object owner, CacheNames names) {
     boolean standard = SpringInternals.isDefault(target);
     this.target = target;
     this.uncounted =
@@ -51,6 +53,23 @@ public final class WriterBinding {
     this.background = SpringInternals.writesInBackground(target);
     this.scanBatchSize = SpringInternals.scanBatchSize(target);
     this.owner = owner;
+    this.names = names;
+    if (!direct) {
+      Capabilities.missing(RedisCacheWriter.class, "remove", "clean")
+          .ifPresent(
+              reason -> {
+                throw new IllegalStateException(reason);
+              });
+    }
+  }
+
+  /** Returns a cache, or null if it is to work as it does without Paddock. */
+  @Nullable AdoptedCache cache(String name) {
+    String configured = names.configuredName(name);
+    AdoptedCache cache = store.cache(configured);
+    return cache == null || configured.equals(name)
+        ? cache
+        : new AdoptedCache(name, cache.engine(), cache.hasMaxWait());
   }
 
   RedisCacheWriter target() {

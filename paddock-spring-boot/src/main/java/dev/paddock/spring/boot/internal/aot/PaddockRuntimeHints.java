@@ -6,6 +6,8 @@ package dev.paddock.spring.boot.internal.aot;
 
 import dev.paddock.spi.LeaseStoreProvider;
 import dev.paddock.spi.StoreProvider;
+import dev.paddock.spring.boot.internal.Artifacts;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -18,7 +20,10 @@ import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.AbstractCacheInvoker;
 import org.springframework.cache.interceptor.AbstractCacheResolver;
+import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
@@ -59,6 +64,19 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         .registerTypeIfPresent(
             loader, FactoryStores.LETTUCE, type -> type.withField("configuration"));
     registerAdoption(hints, loader);
+    registerProbes(hints, loader);
+  }
+
+  /** What {@link Capabilities} and {@link Artifacts} look for. */
+  private static void registerProbes(RuntimeHints hints, @Nullable ClassLoader loader) {
+    hints.resources().registerPattern(Artifacts.ADOPT).registerPattern(Artifacts.MANAGER);
+    for (Class<?> type :
+        List.of(Cache.class, CacheAspectSupport.class, AbstractCacheInvoker.class)) {
+      hints.reflection().registerType(type, MemberCategory.INVOKE_DECLARED_METHODS);
+    }
+    for (String name : List.of(Capabilities.LISTENER, Capabilities.LETTUCE_OPTION)) {
+      hints.reflection().registerTypeIfPresent(loader, name, type -> {});
+    }
   }
 
   private static void registerAdoption(RuntimeHints hints, @Nullable ClassLoader loader) {

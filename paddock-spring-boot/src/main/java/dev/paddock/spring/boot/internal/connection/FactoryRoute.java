@@ -100,11 +100,12 @@ public final class FactoryRoute {
    * Sends a command, which fails with the exception that the application would get.
    *
    * @param key if not null, the command follows the key's last one
+   * @param nonBlocking is supplied on demand, because creating it fails without Reactor
    */
   public <T extends @Nullable Object> CompletableFuture<T> send(
       byte @Nullable [] key,
       Function<RedisConnection, T> blocking,
-      Function<ReactiveRedisConnection, Mono<T>> nonBlocking) {
+      Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking) {
     Supplier<T> withConnection =
         () -> {
           try (RedisConnection connection = factory.getConnection()) {
@@ -208,6 +209,19 @@ public final class FactoryRoute {
     }
   }
 
+  /** A class of its own, because the JVM cannot verify it without Reactor. */
+  private static final class Reactive {
+    static <T> CompletableFuture<@Nullable T> send(
+        RedisConnectionFactory factory, Function<ReactiveRedisConnection, Mono<T>> command) {
+      ReactiveRedisConnectionFactory connections = (ReactiveRedisConnectionFactory) factory;
+      return Mono.usingWhen(
+              Mono.fromSupplier(connections::getReactiveConnection),
+              command,
+              ReactiveRedisConnection::closeLater)
+          .toFuture();
+    }
+  }
+
   private final class Command<T extends @Nullable Object> {
     final CompletableFuture<T> reply = new CompletableFuture<>();
 
@@ -216,12 +230,12 @@ public final class FactoryRoute {
 
     private final @Nullable ByteBuffer key;
     private final Supplier<T> blocking;
-    private final @Nullable Function<ReactiveRedisConnection, Mono<T>> nonBlocking;
+    private final @Nullable Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking;
 
     Command(
         byte @Nullable [] key,
         Supplier<T> blocking,
-        @Nullable Function<ReactiveRedisConnection, Mono<T>> nonBlocking) {
+        @Nullable Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking) {
       this.key = key == null ? null : ByteBuffer.wrap(key);
       this.blocking = blocking;
       this.nonBlocking = nonBlocking;
@@ -265,13 +279,7 @@ public final class FactoryRoute {
     }
 
     void subscribe() {
-      ReactiveRedisConnectionFactory connections = (ReactiveRedisConnectionFactory) factory;
-      Mono.usingWhen(
-              Mono.fromSupplier(connections::getReactiveConnection),
-              requireNonNull(nonBlocking),
-              ReactiveRedisConnection::closeLater)
-          .toFuture()
-          .whenComplete(this::end);
+      Reactive.send(factory, requireNonNull(nonBlocking).get()).whenComplete(this::end);
     }
 
     @SuppressWarnings("NullAway") // A value is null only if T allows it, or after a failure.

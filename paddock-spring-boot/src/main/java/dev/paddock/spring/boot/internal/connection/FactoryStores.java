@@ -8,6 +8,7 @@ import dev.paddock.redis.RedisFillStore;
 import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import java.util.Arrays;
 import java.util.Set;
@@ -37,7 +38,7 @@ public final class FactoryStores {
   /** Paddock's own caches read on any thread, so they accept no factory that might route. */
   public static StoreFactory forOwnCaches(@Nullable RedisConnectionFactory factory) {
     RedisConnectionFactory target = unproxied(factory);
-    return target != null && isJedisOrRedisson(target)
+    return target != null && lendsConnections(target)
         ? through(target)
         : new PaddockConnections(() -> target).store();
   }
@@ -45,10 +46,16 @@ public final class FactoryStores {
   /** Locks are renewed on any thread, so they follow the same rule. */
   public static LeaseStoreFactory forLocks(@Nullable RedisConnectionFactory factory) {
     RedisConnectionFactory target = unproxied(factory);
-    return target != null && isJedisOrRedisson(target)
+    return target != null && lendsConnections(target)
         ? (environment, options) ->
             RedisLeaseStore.open(new FactoryTransport(target), environment, options)
         : new PaddockConnections(() -> target).leases();
+  }
+
+  /** Whether Paddock uses the factory's connections instead of opening its own. */
+  private static boolean lendsConnections(RedisConnectionFactory factory) {
+    return isJedisOrRedisson(factory)
+        || (!Capabilities.OWN_LETTUCE_CONNECTIONS && isLettuce(factory) && isStandard(factory));
   }
 
   private static @Nullable RedisConnectionFactory unproxied(

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,12 @@ public final class FactoryTransport implements RedisTransport {
   private final FactoryRoute route;
   private final boolean ownsRoute;
 
+  /**
+   * Asked for a value, Lettuce keeps one element of an array. Asked for a list, Jedis rejects a
+   * value.
+   */
+  private final ReturnType blockingReply;
+
   public FactoryTransport(RedisConnectionFactory factory) {
     this(new FactoryRoute(factory), true);
   }
@@ -53,6 +60,9 @@ public final class FactoryTransport implements RedisTransport {
   public FactoryTransport(FactoryRoute route, boolean ownsRoute) {
     this.route = route;
     this.ownsRoute = ownsRoute;
+    // The scripts of adopted caches, which share their route, reply with one value.
+    this.blockingReply =
+        ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
   }
 
   @Override
@@ -60,8 +70,9 @@ public final class FactoryTransport implements RedisTransport {
     return this.<byte @Nullable []>send(
         null,
         connection -> connection.stringCommands().get(key),
-        connection ->
-            connection.stringCommands().get(ByteBuffer.wrap(key)).map(ByteUtils::getBytes));
+        () ->
+            connection ->
+                connection.stringCommands().get(ByteBuffer.wrap(key)).map(ByteUtils::getBytes));
   }
 
   @Override
@@ -69,8 +80,8 @@ public final class FactoryTransport implements RedisTransport {
     byte[][] all = concat(keys, args);
     return script(
         keys,
-        commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, all),
-        commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
+        commands -> commands.evalSha(sha1, blockingReply, keys.length, all),
+        () -> commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
   }
 
   @Override
@@ -78,20 +89,26 @@ public final class FactoryTransport implements RedisTransport {
     byte[][] all = concat(keys, args);
     return script(
         keys,
-        commands -> commands.eval(script, ReturnType.VALUE, keys.length, all),
-        commands ->
-            commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
+        commands -> commands.eval(script, blockingReply, keys.length, all),
+        () ->
+            commands ->
+                commands.eval(ByteBuffer.wrap(script), ReturnType.VALUE, keys.length, wrap(all)));
   }
 
   private CompletionStage<List<byte[]>> script(
       byte[][] keys,
       Function<RedisScriptingCommands, @Nullable Object> blocking,
-      Function<ReactiveScriptingCommands, Flux<ByteBuffer>> reactive) {
+      Supplier<Function<ReactiveScriptingCommands, Flux<ByteBuffer>>> reactive) {
     return send(
         keys.length == 0 ? null : keys[0],
         connection -> reply(blocking.apply(connection.scriptingCommands())),
-        connection ->
-            reactive.apply(connection.scriptingCommands()).map(ByteUtils::getBytes).collectList());
+        () ->
+            connection ->
+                reactive
+                    .get()
+                    .apply(connection.scriptingCommands())
+                    .map(ByteUtils::getBytes)
+                    .collectList());
   }
 
   @Override
@@ -131,7 +148,7 @@ public final class FactoryTransport implements RedisTransport {
   private <T extends @Nullable Object> CompletionStage<T> send(
       byte @Nullable [] key,
       Function<RedisConnection, T> blocking,
-      Function<ReactiveRedisConnection, Mono<T>> reactive) {
+      Supplier<Function<ReactiveRedisConnection, Mono<T>>> reactive) {
     CompletableFuture<T> result = new CompletableFuture<>();
     AtomicBoolean connected = new AtomicBoolean();
     var unused =
@@ -142,10 +159,11 @@ public final class FactoryTransport implements RedisTransport {
                   connected.set(true);
                   return blocking.apply(connection);
                 },
-                connection -> {
-                  connected.set(true);
-                  return reactive.apply(connection);
-                })
+                () ->
+                    connection -> {
+                      connected.set(true);
+                      return reactive.get().apply(connection);
+                    })
             .whenComplete(
                 (value, failure) -> {
                   if (failure == null) {

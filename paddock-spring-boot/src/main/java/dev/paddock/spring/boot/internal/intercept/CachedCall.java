@@ -270,6 +270,18 @@ public final class CachedCall implements CacheOperationInvoker {
     interceptor.protection().summary().observed(method, operations.get(0).getTarget(), unprotected);
   }
 
+  /** Reports the miss of a {@code sync} method, unless an outage may have kept it from a load. */
+  void reportIfUnadopted(Cache cache) {
+    interceptor
+        .protection()
+        .summary()
+        .observedIfUnadopted(method, operations.get(0).getTarget(), cache);
+  }
+
+  boolean missedInRedis() {
+    return reads.stream().anyMatch(read -> read.observed.reply() != null);
+  }
+
   private @Nullable Object loadBlocking() {
     AtomicReference<@Nullable Object> returned = new AtomicReference<>();
     Object value =

@@ -6,6 +6,8 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adopt.WriterRead;
@@ -99,6 +101,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     for (Cache cache : context.caches()) {
       protection().prepare(cache, operation, method, targetClass);
     }
+    protection().adoption().names().learn(operation.getCacheNames(), context.caches());
     context.call.add(context);
     return context;
   }
@@ -123,14 +126,42 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                   if (SharedLoad.current() == outer && observed.reject()) {
                     return loadAfterError(cache, key, loader);
                   }
-                  if (observed.reply() != null && SharedLoad.current() == outer) {
+                  if (SharedLoad.current() != outer) {
+                    call.report(null);
+                  } else if (observed.reply() != null) {
                     call.report(cache);
+                  } else {
+                    call.reportIfUnadopted(cache);
                   }
                   return SharedLoad.current() == outer && observed.limitedEngine() != null
                       ? Permits.<@Nullable T>call(
                           observed.limitedEngine(), () -> callUnchecked(loader))
                       : loader.call();
                 }));
+  }
+
+  /**
+   * Serves {@code sync} before Spring Framework 6.2, where it would reach the writer as a get and a
+   * put. After a miss, the loader is a protected load like that of any other method.
+   */
+  @SuppressWarnings("unchecked")
+  <T> @Nullable T getThenLoad(Cache cache, Object key, Callable<T> loader) {
+    CachedCall call = call();
+    if (AdoptedWriter.isAdopted(Protection.nativeCache(cache))) {
+      Cache.ValueWrapper hit = call.lookUp(cache, key, false, () -> cache.get(key));
+      if (hit != null) {
+        return (T) hit.get();
+      }
+      if (call.missedInRedis()) {
+        return callUnchecked(loader);
+      }
+    }
+    return cache.get(
+        key,
+        () -> {
+          call.report(cache);
+          return loader.call();
+        });
   }
 
   /**
@@ -166,7 +197,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @Override
   protected void doPut(Cache cache, Object key, @Nullable Object value) {
     if (!UPDATING.get()) {
-      put(cache, key, value);
+      put(HookedCache.unwrap(cache), key, value);
       return;
     }
     Runnable update = () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
@@ -180,7 +211,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   @Override
   protected @Nullable CompletableFuture<?> doRetrieve(Cache cache, Object key) {
-    return call().lookUp(cache, key, true, () -> super.doRetrieve(cache, key));
+    return call()
+        .lookUp(
+            cache,
+            key,
+            true,
+            () -> Capabilities.LOOKUP_HOOKS ? super.doRetrieve(cache, key) : cache.retrieve(key));
   }
 
   @Override
@@ -190,7 +226,15 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     if (!(Protection.nativeCache(cache) instanceof RedisCacheWriter writer
         && AdoptedWriter.isAdopted(writer)
         && writer.supportsAsyncRetrieve())) {
-      return super.doRetrieve(cache, key, loader);
+      CachedCall call = call();
+      Supplier<CompletableFuture<T>> reporting =
+          () -> {
+            call.reportIfUnadopted(cache);
+            return loader.get();
+          };
+      return Capabilities.LOOKUP_HOOKS
+          ? super.doRetrieve(cache, key, reporting)
+          : cache.retrieve(key, reporting);
     }
     CachedCall call = call();
     CompletableFuture<?> lookup = doRetrieve(cache, key);
@@ -222,6 +266,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   public final class Operation extends CacheOperationContext {
     private final CachedCall call;
     private final Supplier<Operation> copies;
+    private @Nullable Object generatedKey;
 
     private Operation(
         CacheOperationMetadata metadata, @Nullable Object[] args, Object target, CachedCall call) {
@@ -230,8 +275,13 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       this.copies = () -> new Operation(metadata, args, target, call);
     }
 
+    /** Before Spring Framework 6.1, Spring has planned its put before the call takes it over. */
     @Override
     public boolean canPutToCache(@Nullable Object value) {
+      return (!isCacheable() || isConditionPassing(value)) && accepts(value);
+    }
+
+    private boolean accepts(@Nullable Object value) {
       boolean puts = super.canPutToCache(value);
       UPDATING.set(!isCacheable());
       return puts;
@@ -271,15 +321,34 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
 
     boolean stores(@Nullable Object value) {
-      return isCacheable() && super.isConditionPassing(value) && canPutToCache(value);
+      return isCacheable() && super.isConditionPassing(value) && accepts(value);
     }
 
     public Collection<? extends Cache> caches() {
-      return getCaches();
+      return super.getCaches();
+    }
+
+    @Override
+    protected Collection<? extends Cache> getCaches() {
+      if (Capabilities.LOOKUP_HOOKS || !isCacheable()) {
+        return caches();
+      }
+      ResultKind kind = ResultKind.of(getMethod());
+      return kind == ResultKind.UNSUPPORTED || (kind == ResultKind.BLOCKING && !isSync())
+          ? caches()
+          : caches().stream()
+              .map(cache -> new HookedCache(cache, ProtectingCacheInterceptor.this))
+              .toList();
+    }
+
+    @Override
+    protected @Nullable Object generateKey(@Nullable Object result) {
+      generatedKey = super.generateKey(result);
+      return generatedKey;
     }
 
     public Object key(@Nullable Object result) {
-      Object key = getGeneratedKey();
+      Object key = generatedKey;
       if (key == null) {
         key = generateKey(result);
       }

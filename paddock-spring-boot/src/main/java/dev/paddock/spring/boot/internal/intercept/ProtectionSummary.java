@@ -7,22 +7,21 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ResultKind;
-import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
-import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
-import dev.paddock.spring.boot.internal.adopt.CacheGraph;
-import dev.paddock.spring.boot.internal.manager.ManagedCaches;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -39,7 +38,6 @@ import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CachePutOperation;
-import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.CacheableOperation;
 import org.springframework.cache.interceptor.SimpleCacheResolver;
 import org.springframework.core.MethodClassKey;
@@ -50,29 +48,14 @@ import org.springframework.util.ReflectionUtils;
 /** Lists the caches, their modes and the cacheable methods, for the log and the actuator. */
 public final class ProtectionSummary {
   private static final Log log = Logs.of(ProtectionSummary.class);
-  private static final String ADOPTED = "adopted";
-  private static final String NATIVE = "native";
-  private static final String UNPROTECTED = "unprotected";
-
-  /** A mode, and for an unprotected one the reason and whether it calls for a warning. */
-  private record Verdict(String mode, String reason, boolean warn) {
-    static Verdict of(String mode) {
-      return new Verdict(mode, "", false);
-    }
-
-    static Verdict unprotected(String reason, boolean warn) {
-      return new Verdict(UNPROTECTED, reason, warn);
-    }
-
-    boolean isProtected() {
-      return reason.isEmpty();
-    }
-  }
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final Adoption adoption;
-  private final Map<String, String> caches = new ConcurrentSkipListMap<>();
+  private final Map<String, Verdict> caches = new ConcurrentSkipListMap<>();
+  private final CacheJudge judge;
+  private final Set<String> annotatedNames = new HashSet<>();
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final Map<String, Verdict> methods = new ConcurrentSkipListMap<>();
   private final Map<MethodClassKey, Boolean> observed = new ConcurrentHashMap<>();
 
@@ -81,6 +64,7 @@ public final class ProtectionSummary {
     this.beans = beans;
     this.properties = properties;
     this.adoption = adoption;
+    this.judge = new CacheJudge(properties, adoption);
   }
 
   void start(List<CacheAspectSupport> all) {
@@ -108,6 +92,7 @@ public final class ProtectionSummary {
         inspectLazy(name, aspects);
       }
     }
+    new IdleProperties(beans, properties).report(annotatedNames, caches);
     if (methods.isEmpty()) {
       return;
     }
@@ -118,9 +103,12 @@ public final class ProtectionSummary {
                 + " of "
                 + methods.size()
                 + " cacheable methods. Caches: "
-                + caches);
+                + modes());
     unprotectedMethods()
         .forEach((method, reason) -> text.append("\n  not protected: " + method + ": " + reason));
+    if (!Capabilities.WRITER_LOADS) {
+      text.append("\n  not protected before Spring Boot 3.4: Cache.get(key, Callable)");
+    }
     if (methods.values().stream().anyMatch(Verdict::warn)) {
       log.warn(text);
     } else {
@@ -175,24 +163,22 @@ public final class ProtectionSummary {
         continue;
       }
       for (CacheOperation operation : operations) {
+        annotatedNames.addAll(operation.getCacheNames());
         if (operation instanceof CacheableOperation cacheable) {
-          Verdict verdict = judgeCaches(cacheable, aspect);
+          Verdict verdict = judgeCaches(method, cacheable, aspect);
           Verdict obstacle =
-              verdict.isProtected() ? obstacle(method, cacheable, operations, aspect) : null;
+              verdict.isProtected()
+                  ? obstacle(verdict, method, cacheable, operations, aspect)
+                  : null;
           methods.merge(
-              name(method, target),
-              obstacle == null ? verdict : obstacle,
-              ProtectionSummary::better);
+              name(method, target), obstacle == null ? verdict : obstacle, Verdict::better);
         }
       }
     }
   }
 
-  private static Verdict better(Verdict one, Verdict other) {
-    return one.isProtected() ? one : other;
-  }
-
   private @Nullable Verdict obstacle(
+      Verdict cache,
       Method method,
       CacheableOperation operation,
       Collection<CacheOperation> operations,
@@ -212,22 +198,32 @@ public final class ProtectionSummary {
     }
     if (ResultKind.of(method) == ResultKind.UNSUPPORTED) {
       return Verdict.unprotected(
-          "its asynchronous return type is not supported; use CompletableFuture, Mono or Flux",
+          Capabilities.ASYNC_RESULTS
+              ? "its asynchronous return type is not supported; use CompletableFuture, Mono or Flux"
+              : "Spring caches the results of futures and publishers only from Spring Boot 3.2",
           true);
     }
-    if (operation.isSync()) {
+    boolean cacheLoads =
+        cache.equals(Verdict.NATIVE)
+            || (Capabilities.WRITER_LOADS && ResultKind.of(method) == ResultKind.BLOCKING);
+    if (operation.isSync() && cacheLoads) {
       return null;
     }
-    if (!properties.isProtectAll()) {
+    if (!operation.isSync() && !properties.isProtectAll()) {
       return Verdict.unprotected("paddock.protect-all is false, and no sync = true", false);
     }
     return aspect instanceof ProtectingCacheInterceptor
         ? null
         : Verdict.unprotected(
-            "it is intercepted by " + aspect.getClass().getName() + "; set sync = true", true);
+            Objects.toString(
+                    Capabilities.INTERCEPTOR_OBSTACLE,
+                    "it is intercepted by " + aspect.getClass().getName())
+                + (cacheLoads ? "; set sync = true" : ""),
+            true);
   }
 
-  private Verdict judgeCaches(CacheableOperation operation, CacheAspectSupport aspect) {
+  private Verdict judgeCaches(
+      Method method, CacheableOperation operation, CacheAspectSupport aspect) {
     String named = operation.getCacheResolver() + operation.getCacheManager();
     Object source = named.isEmpty() ? aspect.getCacheResolver() : beans.getSingleton(named);
     if (source == null && named.isEmpty()) {
@@ -238,37 +234,12 @@ public final class ProtectionSummary {
     }
     Verdict best = null;
     for (String cache : operation.getCacheNames()) {
-      Verdict verdict = judge(source, cache);
-      caches.put(cache, verdict.mode);
-      best = best == null ? verdict : better(best, verdict);
+      Verdict verdict = judge.cache(source, cache);
+      caches.merge(cache, verdict, Verdict::better);
+      verdict = judge.call(verdict, source, method);
+      best = best == null ? verdict : best.better(verdict);
     }
-    return best == null ? judge(source, "") : best;
-  }
-
-  private Verdict judge(@Nullable Object source, String cache) {
-    CacheGraph graph = new CacheGraph(source);
-    if (graph.all(ManagedCaches.class).findAny().isPresent()) {
-      return Verdict.of(NATIVE);
-    }
-    if (graph.writerFields().isEmpty()) {
-      return source == null || source instanceof CacheResolver
-          ? Verdict.unprotected(
-              "its caches are unknown until the first call, which protects those on Redis", false)
-          : Verdict.unprotected(
-              "no Spring Data RedisCache was found behind " + source.getClass().getName(),
-              !source.getClass().getName().startsWith("org.springframework.cache."));
-    }
-    if (!new AdoptedOptions(cache, properties).isAdopted()) {
-      return Verdict.unprotected("adoption is switched off for cache " + cache, false);
-    }
-    if (graph.writerFields().stream().anyMatch(field -> AdoptedWriter.isAdopted(field.writer()))) {
-      return Verdict.of(ADOPTED);
-    }
-    return Verdict.unprotected(
-        Objects.toString(
-            adoption.refusal(graph.writerFields().get(0).writer()),
-            "its cache writer was not adopted"),
-        false);
+    return best == null ? judge.call(judge.cache(source, ""), source, method) : best;
   }
 
   /**
@@ -280,19 +251,22 @@ public final class ProtectionSummary {
     if (observed.putIfAbsent(new MethodClassKey(method, target.getClass()), true) != null) {
       return;
     }
-    Verdict verdict =
-        unprotected == null ? Verdict.of(ADOPTED) : judge(unprotected, unprotected.getName());
+    Verdict verdict = unprotected == null ? Verdict.ADOPTED : judge.resolved(unprotected);
     if (unprotected != null && verdict.isProtected()) {
-      verdict =
-          Verdict.unprotected(
-              "its custom cache, writer or connection factory does not support this kind of call;"
-                  + " blocking methods without sync = true work with most",
-              true);
+      verdict = Verdict.UNSUPPORTED_CALL;
     }
     String name = name(method, AopProxyUtils.ultimateTargetClass(target));
     Verdict before = methods.put(name, verdict);
-    if (verdict.warn && (before == null || before.isProtected())) {
-      log.warn(name + " is not protected: " + verdict.reason);
+    if (verdict.warn() && (before == null || !before.warn()) && warned.add(verdict.reason())) {
+      log.warn(name + " is not protected: " + verdict.reason());
+    }
+  }
+
+  /** Like {@link #observed}, for a miss that an outage may have kept from a protected load. */
+  void observedIfUnadopted(Method method, Object target, Cache cache) {
+    if (!observed.containsKey(new MethodClassKey(method, target.getClass()))
+        && !judge.resolved(cache).isProtected()) {
+      observed(method, target, cache);
     }
   }
 
@@ -318,17 +292,25 @@ public final class ProtectionSummary {
     methods.forEach(
         (method, verdict) -> {
           if (!verdict.isProtected()) {
-            reasons.put(method, verdict.reason);
+            reasons.put(method, verdict.reason());
           }
         });
     return reasons;
   }
 
+  private Map<String, String> modes() {
+    Map<String, String> modes = new TreeMap<>();
+    caches.forEach((cache, verdict) -> modes.put(cache, verdict.mode()));
+    return modes;
+  }
+
   public Map<String, Object> describe() {
-    Map<String, String> modes = new TreeMap<>(caches);
+    Map<String, String> modes = modes();
     adoption
         .stores()
-        .forEach(store -> store.caches().forEach(cache -> modes.put(cache.name(), ADOPTED)));
+        .forEach(
+            store ->
+                store.caches().forEach(cache -> modes.put(cache.name(), Verdict.ADOPTED.mode())));
     return new TreeMap<>(
         Map.of(
             "caches",

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.load;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -14,7 +15,6 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.task.TaskDecorator;
-import org.springframework.core.task.support.CompositeTaskDecorator;
 import org.springframework.core.task.support.ContextPropagatingTaskDecorator;
 import org.springframework.util.ClassUtils;
 
@@ -43,10 +43,19 @@ public final class CallerContext {
     }
     List<TaskDecorator> all = beans.orderedStream().toList();
     if (!all.isEmpty()) {
-      return new CompositeTaskDecorator(all);
+      // CompositeTaskDecorator is missing before Spring Framework 6.1.
+      return task -> {
+        Runnable decorated = task;
+        for (TaskDecorator each : all) {
+          decorated = each.decorate(decorated);
+        }
+        return decorated;
+      };
     }
-    return ClassUtils.isPresent(
-            "io.micrometer.context.ContextSnapshotFactory", TaskDecorator.class.getClassLoader())
+    return Capabilities.ASYNC_RESULTS
+            && ClassUtils.isPresent(
+                "io.micrometer.context.ContextSnapshotFactory",
+                TaskDecorator.class.getClassLoader())
         ? new ContextPropagatingTaskDecorator()
         : null;
   }

@@ -40,7 +40,7 @@ public final class CacheMethods {
   }
 
   /** Returns the names of the caches that methods use, or that have been asked for. */
-  Set<String> caches() {
+  public Set<String> caches() {
     return Set.copyOf(types.keySet());
   }
 

@@ -1,0 +1,106 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** What the application's versions of Spring and its Redis client can do. */
+public final class Capabilities {
+  public static final String LISTENER =
+      "org.springframework.transaction.TransactionExecutionListener";
+  public static final String LETTUCE_OPTION =
+      "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
+
+  /** Spring caches the results of futures and publishers. Since Spring Boot 3.2. */
+  public static final boolean ASYNC_RESULTS = has(Cache.class, "retrieve");
+
+  /** The interceptor has methods for {@code sync} and asynchronous lookups. Since 3.4. */
+  public static final boolean LOOKUP_HOOKS = has(CacheAspectSupport.class, "doRetrieve");
+
+  /** {@code Cache.get(key, Callable)} reaches the writer as one call. Since 3.4. */
+  public static final boolean WRITER_LOADS =
+      Arrays.stream(RedisCacheWriter.class.getMethods())
+          .anyMatch(method -> method.getName().equals("get") && method.getParameterCount() == 5);
+
+  /** Transaction managers take the listener that the outbox needs. Since 3.2. */
+  public static final boolean TRANSACTION_LISTENERS = isPresent(LISTENER);
+
+  /** Lettuce is recent enough for Paddock's own connections. Since 3.5. */
+  public static final boolean OWN_LETTUCE_CONNECTIONS = isPresent(LETTUCE_OPTION);
+
+  /** Why Spring's cache interceptor cannot be replaced, or null if it can. */
+  public static final @Nullable String INTERCEPTOR_OBSTACLE =
+      missing(
+              CacheAspectSupport.class,
+              "execute",
+              "getOperationContext",
+              "getCacheOperationMetadata",
+              "doGet",
+              "doPut",
+              "doEvict")
+          .orElse(null);
+
+  /** Why no cache writer can be adopted, or null if they can. */
+  public static final @Nullable String WRITER_OBSTACLE =
+      unknownCommand(RedisCacheWriter.class).orElse(null);
+
+  private Capabilities() {}
+
+  /** Paddock's own cache manager is tested only from Spring Boot 3.5, whatever else would link. */
+  public static boolean supportsOwnManager() {
+    return !String.valueOf(SpringBootVersion.getVersion()).matches("(2|3\\.[0-4])\\..*");
+  }
+
+  /** Describes the first of these methods that a type lacks. */
+  public static Optional<String> missing(Class<?> type, String... methods) {
+    return Stream.of(methods)
+        .filter(name -> !has(type, name))
+        .findFirst()
+        .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
+  }
+
+  /** A write that Paddock does not know of would revoke no lease. */
+  static Optional<String> unknownCommand(Class<?> writer) {
+    Set<String> known =
+        Set.of(
+            "get",
+            "retrieve",
+            "put",
+            "store",
+            "putIfAbsent",
+            "evict",
+            "evictIfPresent",
+            "remove",
+            "clear",
+            "clean",
+            "invalidate");
+    return Arrays.stream(writer.getMethods())
+        .filter(method -> Arrays.asList(method.getParameterTypes()).contains(byte[].class))
+        .map(Method::getName)
+        .filter(name -> !known.contains(name))
+        .findFirst()
+        .map(name -> "this version of Paddock does not know RedisCacheWriter." + name);
+  }
+
+  private static boolean has(Class<?> type, String method) {
+    return Arrays.stream(ReflectionUtils.getAllDeclaredMethods(type))
+        .anyMatch(each -> each.getName().equals(method));
+  }
+
+  private static boolean isPresent(String type) {
+    return ClassUtils.isPresent(type, Capabilities.class.getClassLoader());
+  }
+}

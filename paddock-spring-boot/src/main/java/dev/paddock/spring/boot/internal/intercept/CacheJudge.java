@@ -1,0 +1,118 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
+import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
+import dev.paddock.spring.boot.internal.adopt.Adoption;
+import dev.paddock.spring.boot.internal.adopt.CacheGraph;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.support.CompositeCacheManager;
+import org.springframework.cache.support.NoOpCache;
+import org.springframework.cache.support.NoOpCacheManager;
+import org.springframework.cache.support.SimpleCacheManager;
+
+/** Decides whether a cache is protected, without creating it. */
+record CacheJudge(PaddockProperties properties, Adoption adoption) {
+  /** Judges the cache that a manager or resolver will return for a name. */
+  Verdict cache(@Nullable Object source, String name) {
+    CacheGraph graph = new CacheGraph(source);
+    if (source == null || (source instanceof CacheResolver && !reachesRedis(graph))) {
+      return Verdict.UNKNOWN;
+    }
+    if (!reachesRedis(graph)) {
+      return judge(source, graph, name);
+    }
+    // Only some of the caches behind a manager may be on Redis.
+    List<Cache> existing =
+        graph.all(Cache.class).filter(each -> name.equals(each.getName())).toList();
+    if (existing.isEmpty()) {
+      return graph.all(CacheManager.class).anyMatch(CacheJudge::createsOtherCaches)
+          ? Verdict.UNKNOWN
+          : judge(source, graph, name);
+    }
+    for (Cache cache : existing) {
+      CacheGraph own = new CacheGraph(cache);
+      if (reachesRedis(own)) {
+        return judge(cache, own, name);
+      }
+    }
+    // Any other manager may put a local cache in front of one that it has yet to create.
+    return source instanceof CompositeCacheManager || source instanceof SimpleCacheManager
+        ? judge(existing.get(0), new CacheGraph(existing.get(0)), name)
+        : Verdict.UNKNOWN;
+  }
+
+  /** Judges a cache that a call has used. */
+  Verdict resolved(Cache cache) {
+    return judge(cache, new CacheGraph(cache), adoption.names().configuredName(cache.getName()));
+  }
+
+  /** Narrows a cache's verdict to one method. */
+  Verdict call(Verdict cache, @Nullable Object source, Method method) {
+    ResultKind kind = ResultKind.of(method);
+    boolean supported =
+        !cache.equals(Verdict.ADOPTED)
+            || kind == ResultKind.BLOCKING
+            || kind == ResultKind.UNSUPPORTED
+            || new CacheGraph(source)
+                .writerFields().stream()
+                    .anyMatch(field -> AdoptedWriter.protectsAsyncResults(field.writer()));
+    return supported ? cache : Verdict.UNSUPPORTED_CALL;
+  }
+
+  private Verdict judge(Object source, CacheGraph graph, String name) {
+    if (isNative(graph)) {
+      return Verdict.NATIVE;
+    }
+    if (!new AdoptedOptions(name, properties).isAdopted()) {
+      return Verdict.unprotected("adoption is switched off for cache " + name, false);
+    }
+    if (source instanceof NoOpCacheManager || source instanceof NoOpCache) {
+      return Verdict.unprotected("caching is switched off", false);
+    }
+    if (graph.writerFields().isEmpty()) {
+      return Verdict.unprotected(
+          "cache "
+              + name
+              + " is not on Spring Data Redis: no RedisCache was found behind "
+              + source.getClass().getName(),
+          true);
+    }
+    if (graph.writerFields().stream().anyMatch(field -> AdoptedWriter.isAdopted(field.writer()))) {
+      return Verdict.ADOPTED;
+    }
+    // Adoption has logged its refusal.
+    return Verdict.unprotected(
+        Objects.toString(
+            adoption.refusal(graph.writerFields().get(0).writer()),
+            "its cache writer was not adopted"),
+        false);
+  }
+
+  /** A manager that starts without caches creates them on demand. */
+  private static boolean createsOtherCaches(CacheManager manager) {
+    return !(manager instanceof NoOpCacheManager)
+        && !reachesRedis(new CacheGraph(manager))
+        && manager.getCacheNames().isEmpty();
+  }
+
+  private static boolean reachesRedis(CacheGraph graph) {
+    return isNative(graph) || !graph.writerFields().isEmpty();
+  }
+
+  private static boolean isNative(CacheGraph graph) {
+    return graph.all(NativeCaching.class).findAny().isPresent();
+  }
+}

@@ -1,0 +1,125 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
+import dev.paddock.spring.boot.internal.manager.CacheMethods;
+import java.beans.PropertyDescriptor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.PropertyAccessorFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.cache.CacheManager;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ObjectUtils;
+
+/** Warns of cache properties that have no effect, or name no cache. */
+final class IdleProperties {
+  private static final Log log = Logs.named("PaddockAutoConfiguration");
+  private static final Set<String> SWITCHES = Set.of("adopt", "enabled");
+
+  private final ConfigurableListableBeanFactory beans;
+  private final PaddockProperties properties;
+  private final List<CacheMethods> ownManagers;
+  private final List<String> findings = new ArrayList<>();
+
+  IdleProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
+    this.beans = beans;
+    this.properties = properties;
+    this.ownManagers = Beans.existing(beans, CacheMethods.class);
+  }
+
+  void report(Set<String> annotated, Map<String, Verdict> verdicts) {
+    check("paddock.defaults", properties.getDefaults(), null);
+    Set<String> known = properties.getCaches().isEmpty() ? annotated : knownNames(annotated);
+    properties
+        .getCaches()
+        .forEach(
+            (name, settings) -> {
+              if (known.contains(name)) {
+                check("paddock.caches." + name, settings, verdicts.get(name));
+              } else {
+                findings.add("paddock.caches." + name + ".* " + unknown(name, known));
+              }
+            });
+    if (!findings.isEmpty()) {
+      log.warn(String.join("\n  ", findings));
+    }
+  }
+
+  private void check(String prefix, CacheSettings settings, @Nullable Verdict verdict) {
+    boolean unknown = verdict == null || verdict.equals(Verdict.UNKNOWN);
+    if (Verdict.ADOPTED.equals(verdict) || (unknown && ownManagers.isEmpty())) {
+      note(
+          prefix,
+          settings,
+          name -> !SWITCHES.contains(name) && !AdoptedOptions.NAMES.contains(name),
+          "it applies only to Paddock's own cache manager");
+    } else if (Verdict.NATIVE.equals(verdict)) {
+      note(prefix, settings, "adopt"::equals, "the cache belongs to Paddock's own manager");
+    } else if (verdict != null && !unknown) {
+      note(prefix, settings, name -> !SWITCHES.contains(name), verdict.reason());
+    }
+  }
+
+  private void note(String prefix, CacheSettings settings, Predicate<String> idle, String reason) {
+    BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(settings);
+    for (PropertyDescriptor property : bean.getPropertyDescriptors()) {
+      String name = DataObjectPropertyName.toDashedForm(property.getName());
+      if (property.getWriteMethod() != null
+          && !ObjectUtils.isEmpty(bean.getPropertyValue(property.getName()))
+          && idle.test(name)) {
+        findings.add(prefix + "." + name + " has no effect: " + reason);
+      }
+    }
+  }
+
+  private String unknown(String name, Set<String> known) {
+    for (String cache : known) {
+      if (letters(cache).equalsIgnoreCase(letters(name))) {
+        return "has no effect on the cache \""
+            + cache
+            + "\": write paddock.caches["
+            + cache
+            + "].*";
+      }
+    }
+    return "names no cache that is known at startup; it applies only if one is created later";
+  }
+
+  private static String letters(String name) {
+    return name.replaceAll("[^\\p{L}\\p{N}]", "");
+  }
+
+  private Set<String> knownNames(Set<String> annotated) {
+    Set<String> known = new TreeSet<>(annotated);
+    ownManagers.forEach(methods -> known.addAll(methods.caches()));
+    Binder.get(beans.getBean("environment", Environment.class))
+        .bind("spring.cache.cache-names", Bindable.listOf(String.class))
+        .ifBound(known::addAll);
+    for (CacheManager manager : Beans.existing(beans, CacheManager.class)) {
+      try {
+        known.addAll(manager.getCacheNames());
+      } catch (RuntimeException e) {
+        log.debug("A cache manager cannot list its caches outside a request", e);
+      }
+    }
+    return known;
+  }
+}

@@ -1,0 +1,31 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+/** A cache's or method's mode, and for an unprotected one the reason and whether to warn of it. */
+record Verdict(String mode, String reason, boolean warn) {
+  static final Verdict ADOPTED = new Verdict("adopted", "", false);
+  static final Verdict NATIVE = new Verdict("native", "", false);
+  static final Verdict UNKNOWN =
+      unprotected(
+          "its caches are unknown until the first call, which protects those on Redis", false);
+  static final Verdict UNSUPPORTED_CALL =
+      unprotected(
+          "its cache, writer or connection factory does not support this kind of call;"
+              + " blocking methods without sync = true work with most",
+          true);
+
+  static Verdict unprotected(String reason, boolean warn) {
+    return new Verdict("unprotected", reason, warn);
+  }
+
+  boolean isProtected() {
+    return reason.isEmpty();
+  }
+
+  Verdict better(Verdict other) {
+    return isProtected() ? this : other;
+  }
+}
