@@ -28,6 +28,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.paddock</groupId>
+      <artifactId>paddock-spring-boot-adopt</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.paddock</groupId>
       <artifactId>paddock-spring-boot-starter</artifactId>
     </dependency>
     <dependency>

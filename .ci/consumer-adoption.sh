@@ -1,0 +1,113 @@
+# Copyright The Paddock Authors
+# SPDX-License-Identifier: Apache-2.0
+#
+# The part of .ci/consumer that compares an application with and without paddock-spring-boot-adopt.
+# shellcheck shell=bash disable=SC2154
+
+# Oldest first. The Spring guide's table lists the same versions.
+boot_versions=(2.7.18 3.0.13 3.1.12 3.2.12 3.3.13 3.4.13 3.5.16 4.0.7 4.1.3 4.2.0)
+oldest_boot=${boot_versions[0]}
+newest_boot=${boot_versions[${#boot_versions[@]} - 1]}
+adoption=$work/consumer/adoption
+
+jar_names() {
+  tr : '\n' <"$1" | sed 's:.*/::' | sort
+}
+
+# compare_jars PREFIX ALLOWED: PREFIX-with has every jar of PREFIX-without, and adds only ALLOWED.
+compare_jars() {
+  local changes
+  changes=$(diff <(jar_names "$1-without") <(jar_names "$1-with") | grep '^[<>]' | grep -Ev "^> ($2)-" || true)
+  [ -z "$changes" ] || fail "Paddock changes the dependencies of ${1##*/}:"$'\n'"$changes"
+  grep -q paddock-spring-boot-[0-9] "$1-with" || fail "Paddock is missing from ${1##*/}"
+}
+
+# class_path BOOT PROFILES FILE
+class_path() {
+  maven -f "$adoption/pom.xml" -Dmaven.repo.local="$work/repository" -Dstaging="file://$work/staging" \
+    -Dpaddock.version="$version" -Dspring-boot.version="$1" -P "$2" generate-sources
+  mv -- "$adoption/target/class-path" "$3"
+}
+
+# run_shop CLASS_PATH_FILE: writes the output beside it.
+run_shop() {
+  redis-cli -p "$redis_port" flushall >/dev/null
+  expect '^herd sync' "$java" "${short_jvm[@]}" -cp "$adoption/classes:$(<"$1")" shop.Shop "$redis_port"
+  mv -- "$work/output" "$1.log"
+}
+
+# logged FILE COUNT PATTERN
+logged() {
+  [ "$(grep -Ec -- "$3" "$1")" = "$2" ] || fail "expected $2 lines with '$3' in:"$'\n'"$(<"$1")"
+}
+
+# compare_shops BOOT CLIENT
+compare_shops() {
+  local shop=$adoption/$2-$1 log=$adoption/$2-$1-with.log kinds=2 outbox=1 warnings=0
+  echo "== Adoption on Spring Boot $1 with $2"
+  class_path "$1" "$2" "$shop-without"
+  class_path "$1" "paddock,$2" "$shop-with"
+  compare_jars "$shop" 'paddock|caffeine'
+  # Compiled once, against the first and oldest class path.
+  [ -d "$adoption/classes" ] || "${java}c" -J-XX:TieredStopAtLevel=1 -parameters -proc:none \
+    -d "$adoption/classes" -cp "$(<"$shop-with")" "$adoption"/shop/*.java
+  run_shop "$shop-without"
+  run_shop "$shop-with"
+
+  diff <(grep ^same "$shop-without.log") <(grep ^same "$log") || fail "Paddock changes the application"
+  logged "$log" 1 '^same manager: .*\.RedisCacheManager$'
+  logged "$shop-without.log" 1 '^herd plain: loads [67], '
+  logged "$log" 1 '^leased: null, then ran$'
+  if [ "$2" = lettuce ]; then
+    case $1 in
+      2.7.* | 3.[01].*)
+        outbox=0 warnings=4
+        logged "$log" 2 '^WARN .*The outbox is off'
+        logged "$log" 6 'not protected: .*Async.* only from Spring Boot 3.2'
+        ;;
+      *) kinds=5 ;;
+    esac
+    logged "$log" 1 "^outbox rows: $outbox\$"
+    logged "$log" 1 '^health: .*"status":"UP"'
+    logged "$log" 1 '^endpoint: .*"prices":"adopted"'
+    logged "$log" 1 '^metrics: .*"paddock\.'
+  fi
+  # Each instance logs its own summary and warnings.
+  logged "$log" 2 "Paddock protects $kinds of"
+  logged "$log" "$warnings" '^(WARN|ERROR) dev.paddock'
+  logged "$log" "$kinds" '^herd [a-zA-Z]+: loads 1, then old; with an eviction: loads 2, then new$'
+}
+
+compare_gradle_builds() {
+  local gradle=${PADDOCK_GRADLE:-gradle} boot
+  if [ -z "${PADDOCK_GRADLE:-}" ] && ! command -v gradle >/dev/null; then
+    echo "== Skipped: Gradle is not installed"
+    return
+  fi
+  echo "== Gradle"
+  expect '^BUILD SUCCESSFUL' "$gradle" --no-daemon --console=plain -p "$adoption" classPaths \
+    -Dorg.gradle.jvmargs="${short_jvm[*]}" -Pstaging="file://$work/staging" -PpaddockVersion="$version" \
+    -Papplications="adopt:$oldest_boot,adopt:$newest_boot,starter:$1"
+  for boot in "$oldest_boot" "$newest_boot"; do
+    compare_jars "$adoption/adopt-$boot" paddock
+  done
+  compare_jars "$adoption/starter-$1" 'paddock|jackson|jspecify'
+  # The starter's Gradle metadata is kept by hand.
+  diff <(jar_names "$adoption/starter-$1-with" | grep -Eo '^paddock[a-z2-]*-' | sort) \
+    <(jar_names "$work/consumer/spring/target/class-path" | grep -Eo '^paddock[a-z2-]*-' |
+      grep -Ev 'adopt|micrometer|etcd' | sort) || fail "the starter brings other modules to Gradle than to Maven"
+}
+
+run_adoption() {
+  local boot
+  if [ "$all_versions" = true ]; then
+    for boot in "${boot_versions[@]}"; do
+      compare_shops "$boot" lettuce
+      compare_shops "$boot" jedis
+    done
+  else
+    compare_shops "$oldest_boot" lettuce
+    compare_shops "$newest_boot" lettuce
+    compare_shops "$newest_boot" jedis
+  fi
+}
