@@ -70,6 +70,13 @@ public final class AdoptedWriter implements MethodInterceptor {
     return own != null && own.binding != null;
   }
 
+  /** Whether an adopted writer protects a cache. It does not if the cache's settings are invalid. */
+  public static boolean protects(RedisCacheWriter writer, String cache) {
+    AdoptedWriter own = of(writer);
+    WriterBinding known = own == null ? null : own.binding;
+    return known != null && known.cache(cache) != null;
+  }
+
   /** Whether a writer is adopted, and methods that return futures or publishers are protected. */
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
     AdoptedWriter own = of(writer);

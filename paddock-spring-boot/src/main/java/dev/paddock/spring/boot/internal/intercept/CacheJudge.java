@@ -90,10 +90,14 @@ record CacheJudge(PaddockProperties properties, Adoption adoption) {
               + source.getClass().getName(),
           true);
     }
-    if (graph.writerFields().stream().anyMatch(field -> AdoptedWriter.isAdopted(field.writer()))) {
-      return Verdict.ADOPTED;
+    // Adoption has logged each of its refusals.
+    for (CacheGraph.WriterField field : graph.writerFields()) {
+      if (AdoptedWriter.isAdopted(field.writer())) {
+        return name.isEmpty() || AdoptedWriter.protects(field.writer(), name)
+            ? Verdict.ADOPTED
+            : Verdict.unprotected("the properties of cache " + name + " conflict", false);
+      }
     }
-    // Adoption has logged its refusal.
     return Verdict.unprotected(
         Objects.toString(
             adoption.refusal(graph.writerFields().get(0).writer()),

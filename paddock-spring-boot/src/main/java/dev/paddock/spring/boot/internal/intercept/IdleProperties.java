@@ -4,6 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import dev.paddock.spring.boot.internal.adopt.CacheGraph;
+import dev.paddock.spring.boot.internal.NativeCaching;
+import java.util.regex.Pattern;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Beans;
@@ -55,7 +58,7 @@ final class IdleProperties {
               if (known.contains(name)) {
                 check("paddock.caches." + name, settings, verdicts.get(name));
               } else {
-                findings.add("paddock.caches." + name + ".* " + unknown(name, known));
+                checkUnknown(name, known);
               }
             });
     if (!findings.isEmpty()) {
@@ -90,17 +93,22 @@ final class IdleProperties {
     }
   }
 
-  private String unknown(String name, Set<String> known) {
+  private void checkUnknown(String name, Set<String> known) {
+    String prefix = "paddock.caches." + name + ".* ";
     for (String cache : known) {
       if (letters(cache).equalsIgnoreCase(letters(name))) {
-        return "has no effect on the cache \""
-            + cache
-            + "\": write paddock.caches["
-            + cache
-            + "].*";
+        findings.add(prefix + "has no effect on the cache \"" + cache + "\": write paddock.caches[" + cache + "].*");
+        return;
       }
     }
-    return "names no cache that is known at startup; it applies only if one is created later";
+    if (known.stream().noneMatch(cache -> renames(name, cache))) {
+      findings.add(prefix + "names no cache that is known at startup; it applies only if one is created later");
+    }
+  }
+
+  /** A tenant manager may call the cache "plans" by a name such as "north:plans". */
+  private static boolean renames(String name, String cache) {
+    return name.matches("(.*\\P{Alnum})?" + Pattern.quote(cache) + "(\\P{Alnum}.*)?");
   }
 
   private static String letters(String name) {
@@ -115,7 +123,10 @@ final class IdleProperties {
         .ifBound(known::addAll);
     for (CacheManager manager : Beans.existing(beans, CacheManager.class)) {
       try {
-        known.addAll(manager.getCacheNames());
+        // Paddock's own manager lists every cache that has properties.
+        if (new CacheGraph(manager).all(NativeCaching.class).findAny().isEmpty()) {
+          known.addAll(manager.getCacheNames());
+        }
       } catch (RuntimeException e) {
         log.debug("A cache manager cannot list its caches outside a request", e);
       }
