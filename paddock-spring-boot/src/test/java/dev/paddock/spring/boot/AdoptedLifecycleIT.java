@@ -124,9 +124,10 @@ final class AdoptedLifecycleIT {
           .forEach(tenant -> app.cache("orders-" + tenant).get(1, () -> "order"));
 
       assertThat(Protection.engines(app.context.getBeanFactory()).get(0).caches()).hasSize(257);
+      // The three caches that annotations name come first.
       assertThat(meters.getMeters().stream().map(meter -> meter.getId().getTag("cache")))
-          .contains("orders-255", "(other)")
-          .doesNotContain("orders-256", "orders-399");
+          .contains("orders-252", "(other)")
+          .doesNotContain("orders-253", "orders-399");
       assertHerdLoadsOnce(Shape.PLAIN, app);
     }
   }

@@ -160,7 +160,9 @@ final class SummaryIT {
   @Test
   void cache_withConflictingProperties_isNotClaimed(CapturedOutput log) {
     new Instance(REDIS.port(), ADOPTED, "paddock.caches.lists.lease-time=5h").close();
-    assertThat(log.getAll()).contains("books=adopted, lists=unprotected").containsOnlyOnce("leaseCap");
+    assertThat(log.getAll())
+        .contains("books=adopted, lists=unprotected")
+        .containsOnlyOnce("leaseCap");
   }
 
   @Test

@@ -70,7 +70,9 @@ public final class AdoptedWriter implements MethodInterceptor {
     return own != null && own.binding != null;
   }
 
-  /** Whether an adopted writer protects a cache. It does not if the cache's settings are invalid. */
+  /**
+   * Whether an adopted writer protects a cache. It does not if the cache's settings are invalid.
+   */
   public static boolean protects(RedisCacheWriter writer, String cache) {
     AdoptedWriter own = of(writer);
     WriterBinding known = own == null ? null : own.binding;

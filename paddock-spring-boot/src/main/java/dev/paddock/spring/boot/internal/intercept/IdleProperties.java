@@ -4,14 +4,13 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.spring.boot.internal.adopt.CacheGraph;
-import dev.paddock.spring.boot.internal.NativeCaching;
-import java.util.regex.Pattern;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
+import dev.paddock.spring.boot.internal.adopt.CacheGraph;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import java.beans.PropertyDescriptor;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanWrapper;
@@ -39,13 +39,13 @@ final class IdleProperties {
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
-  private final List<CacheMethods> ownManagers;
+  private final boolean hasOwnManager;
   private final List<String> findings = new ArrayList<>();
 
   IdleProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
-    this.ownManagers = Beans.existing(beans, CacheMethods.class);
+    this.hasOwnManager = !Beans.existing(beans, CacheMethods.class).isEmpty();
   }
 
   void report(Set<String> annotated, Map<String, Verdict> verdicts) {
@@ -68,7 +68,7 @@ final class IdleProperties {
 
   private void check(String prefix, CacheSettings settings, @Nullable Verdict verdict) {
     boolean unknown = verdict == null || verdict.equals(Verdict.UNKNOWN);
-    if (Verdict.ADOPTED.equals(verdict) || (unknown && ownManagers.isEmpty())) {
+    if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
       note(
           prefix,
           settings,
@@ -97,12 +97,20 @@ final class IdleProperties {
     String prefix = "paddock.caches." + name + ".* ";
     for (String cache : known) {
       if (letters(cache).equalsIgnoreCase(letters(name))) {
-        findings.add(prefix + "has no effect on the cache \"" + cache + "\": write paddock.caches[" + cache + "].*");
+        findings.add(
+            prefix
+                + "has no effect on the cache \""
+                + cache
+                + "\": write paddock.caches["
+                + cache
+                + "].*");
         return;
       }
     }
     if (known.stream().noneMatch(cache -> renames(name, cache))) {
-      findings.add(prefix + "names no cache that is known at startup; it applies only if one is created later");
+      findings.add(
+          prefix
+              + "names no cache that is known at startup; it applies only if one is created later");
     }
   }
 
@@ -117,7 +125,6 @@ final class IdleProperties {
 
   private Set<String> knownNames(Set<String> annotated) {
     Set<String> known = new TreeSet<>(annotated);
-    ownManagers.forEach(methods -> known.addAll(methods.caches()));
     Binder.get(beans.getBean("environment", Environment.class))
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))
         .ifBound(known::addAll);

@@ -40,7 +40,7 @@ public final class CacheMethods {
   }
 
   /** Returns the names of the caches that methods use, or that have been asked for. */
-  public Set<String> caches() {
+  Set<String> caches() {
     return Set.copyOf(types.keySet());
   }
 
