@@ -4,6 +4,7 @@
  */
 package dev.paddock.jdbc;
 
+import dev.paddock.testkit.internal.DatabaseProcess;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

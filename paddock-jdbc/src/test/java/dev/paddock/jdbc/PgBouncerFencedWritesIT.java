@@ -6,6 +6,7 @@ package dev.paddock.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.testkit.internal.DatabaseProcess;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.sql.Connection;

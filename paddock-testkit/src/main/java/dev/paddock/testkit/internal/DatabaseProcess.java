@@ -2,10 +2,10 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.jdbc;
+package dev.paddock.testkit.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
@@ -16,25 +16,28 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
-import java.time.Duration;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An installed database server or pooler on a free loopback port, with a folder of its own. The
  * factories skip the calling suite if the program is missing, unless a variable names it.
  */
-final class DatabaseProcess {
+@NullMarked
+public final class DatabaseProcess {
   private static final long LIMIT_SECONDS = 120;
   private static final String USER = System.getProperty("user.name");
 
   private final Path folder = Files.createTempDirectory("paddock-database");
   private final int port;
-  private Process process;
-  private String url;
+  private @Nullable Process process;
+  private String url = "";
 
   private DatabaseProcess() throws IOException {
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -42,7 +45,7 @@ final class DatabaseProcess {
     }
   }
 
-  static DatabaseProcess mariaDb() throws IOException, InterruptedException {
+  public static DatabaseProcess mariaDb() throws IOException, InterruptedException {
     String advice = "install mariadb-server";
     String installer = find("mariadb-install-db", advice);
     String program = find("mariadbd", advice);
@@ -53,7 +56,7 @@ final class DatabaseProcess {
     return server;
   }
 
-  static DatabaseProcess mySql() throws IOException, InterruptedException {
+  public static DatabaseProcess mySql() throws IOException, InterruptedException {
     String program = System.getenv("PADDOCK_MYSQL");
     if (program == null) {
       String advice = "set PADDOCK_MYSQL to MySQL's mysqld";
@@ -77,7 +80,8 @@ final class DatabaseProcess {
    * PgBouncer in transaction mode. Its databases {@code postgres} and {@code single} both lead to
    * {@code postgres}, the second over a single server session.
    */
-  static DatabaseProcess pgBouncer(int postgresPort) throws IOException, InterruptedException {
+  public static DatabaseProcess pgBouncer(int postgresPort)
+      throws IOException, InterruptedException {
     String named = System.getenv("PADDOCK_PGBOUNCER");
     String program = named != null ? named : find("pgbouncer", "install pgbouncer");
     DatabaseProcess server = new DatabaseProcess();
@@ -149,7 +153,7 @@ final class DatabaseProcess {
 
   private void run(List<String> command) throws IOException, InterruptedException {
     launch(command);
-    if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+    if (!process().waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process().exitValue() != 0) {
       throw failed(command, null);
     }
   }
@@ -158,31 +162,37 @@ final class DatabaseProcess {
       throws IOException, InterruptedException {
     url = urlFormat.replace("%d", Integer.toString(port));
     launch(command);
-    try {
-      await()
-          .atMost(Duration.ofSeconds(LIMIT_SECONDS))
-          .failFast(() -> !process.isAlive())
-          .ignoreExceptions()
-          .untilAsserted(() -> DriverManager.getConnection(url).close());
-    } catch (RuntimeException e) {
-      throw failed(command, e);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+    while (true) {
+      try {
+        DriverManager.getConnection(url).close();
+        return;
+      } catch (SQLException e) {
+        if (process().waitFor(100, TimeUnit.MILLISECONDS) || System.nanoTime() - deadline > 0) {
+          throw failed(command, e);
+        }
+      }
     }
   }
 
-  private IllegalStateException failed(List<String> command, Throwable cause)
+  private Process process() {
+    return requireNonNull(process);
+  }
+
+  private IllegalStateException failed(List<String> command, @Nullable Throwable cause)
       throws IOException, InterruptedException {
     String log = Files.readString(folder.resolve("log"));
     stop();
     return new IllegalStateException(command.get(0) + " failed: " + log, cause);
   }
 
-  String url() {
+  public String url() {
     return url;
   }
 
   /** The data is of no further use, so the server gets no time to save it. */
-  void stop() throws IOException, InterruptedException {
-    process.destroyForcibly().waitFor();
+  public void stop() throws IOException, InterruptedException {
+    process().destroyForcibly().waitFor();
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
