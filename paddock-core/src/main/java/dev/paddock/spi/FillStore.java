@@ -239,6 +239,19 @@ public interface FillStore {
   }
 
   /**
+   * Records and reads the times of recent invalidations, in order and atomically. What the log has
+   * lost or forgotten counts as a change of every subject.
+   *
+   * @param key the log's key, as it is stored
+   * @param requests at least one
+   * @return the server's time, followed for each request by the time after which no other writer
+   *     has recorded its subject, in microseconds; empty if the store keeps no log, as by default
+   */
+  default CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  /**
    * Returns how long the shard of a key has made no progress on this process's commands. A command
    * does not time out while it is queued behind others that are making progress.
    *

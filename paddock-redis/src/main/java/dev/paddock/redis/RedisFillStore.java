@@ -13,6 +13,7 @@ import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.ChangeListener;
+import dev.paddock.spi.ChangeLogRequest;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
@@ -484,6 +485,13 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
     return new ServerGenerations(transport, scripts, form).read(key, allShards);
+  }
+
+  @Override
+  public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
+    return closed.get()
+        ? CompletableFuture.failedFuture(Failures.closed("CHANGE_LOG", key))
+        : ChangeLogCalls.call(scripts, key, requests);
   }
 
   @Override

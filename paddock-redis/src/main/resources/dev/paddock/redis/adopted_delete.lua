@@ -5,9 +5,10 @@
 -- Reply      KEPT or DELETED
 -- Invariant  Afterwards V holds that value or none. Never refused under OOM.
 
-local found = redis.pcall('GET', KEYS[1])
+local V = KEYS[1]
+local found = redis.pcall('GET', V)
 if type(found) == 'string' and redis.sha1hex(found) == ARGV[1] then
   return 'KEPT'
 end
-redis.call('DEL', KEYS[1])
+redis.call('DEL', V)
 return 'DELETED'

@@ -5,13 +5,14 @@
 -- Reply      KEPT or DELETED
 -- Invariant  L stays only if its epoch has had no grant but the owner's.
 
-local text = redis.pcall('GET', KEYS[1])
+local L = KEYS[1]
+local text = redis.pcall('GET', L)
 if type(text) == 'string' and string.sub(text, 1, 32) == ARGV[1]
   and string.sub(text, 51, 60) == '0000000001' then
   if ARGV[2] ~= '' then
-    redis.call('SETRANGE', KEYS[1], '146', ' ' .. ARGV[2] .. ' 0000000000')
+    redis.call('SETRANGE', L, '146', ' ' .. ARGV[2] .. ' 0000000000')
   end
   return 'KEPT'
 end
-redis.call('DEL', KEYS[1])
+redis.call('DEL', L)
 return 'DELETED'

@@ -54,12 +54,16 @@ final class ScriptLint extends Visitor {
   /** What the prelude of leases says of itself. */
   private static final String LEASES = "-- The prelude of each script of leases";
 
+  /** This script keeps a hash and asks for INFO, as those of leases do. */
+  private static final String CHANGE_LOG = "-- CHANGE_LOG: ";
+
   /** What the scripts of leases use besides. */
   private static final Set<String> LEASE_COMMANDS =
       Set.of("HDEL", "HGET", "HGETALL", "HINCRBY", "HMGET", "HSET", "INCR");
 
   /** What the scripts of leases may ask of the server itself, which is no key. */
-  private static final Set<String> INFO_SECTIONS = Set.of("server", "memory");
+  private static final Set<String> INFO_SECTIONS =
+      Set.of("server", "memory", "replication", "stats");
 
   /** Names of the keys, which the preludes give them. */
   private static final Set<String> KEY_NAMES = Set.of("V", "L", "C", "E");
@@ -132,7 +136,7 @@ final class ScriptLint extends Visitor {
    */
   static List<String> check(String common, @Nullable String rules, String script) {
     String shared = rules == null ? common : common + rules;
-    boolean leases = rules == null || rules.contains(LEASES);
+    boolean leases = rules == null || rules.contains(LEASES) || script.startsWith(CHANGE_LOG);
     if (script.isEmpty()) {
       return check(parse(shared), new HashMap<>(), leases);
     }
@@ -155,6 +159,11 @@ final class ScriptLint extends Visitor {
     parse(script).accept(lint);
     found.addAll(lint.found);
     return found;
+  }
+
+  /** Checks a script that is sent without a prelude, and so names its key itself. */
+  static List<String> checkAlone(String script) {
+    return check(parse(script), new HashMap<>(), true);
   }
 
   private static List<String> check(Chunk chunk, Map<String, List<Exp>> assigned, boolean leases) {

@@ -51,7 +51,13 @@ final class ScriptLintTest {
                     COMMON,
                     RULES,
                     LuaScripts.text("permits.lua"),
-                    RedisFillStore.PERMITS)))
+                    RedisFillStore.PERMITS),
+                new Sample(
+                    "CHANGE_LOG",
+                    COMMON,
+                    RULES,
+                    LuaScripts.text("change_log.lua"),
+                    ChangeLogCalls.SCRIPT)))
         .flatMap(each -> each);
   }
 
@@ -92,13 +98,25 @@ final class ScriptLintTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void script_each_saysItsContractFirst(Sample script) {
-    String text = script.own();
+    assertContract(script.name(), script.own());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ADOPTED_DELETE", "ADOPTED_REVOKE"})
+  void scriptWithoutPrelude_each_breaksNoRuleAndSaysItsContractFirst(String name) {
+    String text = LuaScripts.text(name.toLowerCase(Locale.ROOT) + ".lua");
+
+    assertThat(ScriptLint.checkAlone(text)).isEmpty();
+    assertContract(name, text);
+  }
+
+  private static void assertContract(String name, String text) {
     String header = text.substring(0, text.indexOf("\n\n"));
 
     assertThat(header.lines()).allMatch(line -> line.startsWith("--"));
     assertThat(header).contains("KEYS ", "Reply ", "Invariant ");
     assertThat(header.contains("ARGV ")).isEqualTo(text.contains("ARGV["));
-    assertThat(header).contains("-- " + script.name() + ": ");
+    assertThat(header).contains("-- " + name + ": ");
   }
 
   @ParameterizedTest

@@ -23,6 +23,7 @@ enum Feature {
           + " ~pdk:{*}:pdk:tag:PREFIX* ~pdk:{*}:pdk:all:PREFIX*"),
   LOAD_LIMIT("~pdk:limit:{*} &pdk:limit:{*}"),
   SPRING("~pdk:adopted:{*}:PREFIX* &pdk:adopted:{*}:PREFIX* +keys +scan +unlink +exists"),
+  OUTBOX("~pdk:outbox:changes +hget +hset +hdel"),
   LEASES("~pdk:lease:{*} ~pdk:lease:{*}:* &pdk:lease:{*}:* +get +set +incr +hmget +hset"),
   FENCES("~PREFIX* ~pdk:fence:{*}:PREFIX* +get +set +hmget +hset"),
   REDLOCK("~pdk:{redlock}:* &pdk:{redlock}:* +hget +hmget +hgetall +hset +hincrby +hdel"),
@@ -56,6 +57,9 @@ enum Feature {
     Set<Feature> chosen = redlock ? EnumSet.of(REDLOCK) : EnumSet.noneOf(Feature.class);
     for (String name : names) {
       chosen.addAll(named(name.strip().toLowerCase(Locale.ROOT)));
+    }
+    if (chosen.contains(OUTBOX)) {
+      chosen.add(SPRING);
     }
     if (chosen.contains(SPRING)) {
       chosen.add(TAGS);

@@ -11,7 +11,9 @@ import dev.paddock.Cache;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Deadlines;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.internal.entry.Barriers;
+import dev.paddock.internal.entry.BatchedChangeLog;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.Environment;
@@ -30,7 +32,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Sends an invalidation through its cache if this process has built it, else to the store. */
-final class EngineInvalidator implements Invalidator {
+final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   private final EngineContext engine;
   private final FillStore store;
   private final Map<String, CacheEngine<?, ?>> caches;
@@ -139,6 +141,13 @@ final class EngineInvalidator implements Invalidator {
   @Override
   public Environment environment() {
     return engine.env();
+  }
+
+  @Override
+  public ChangeLog openChangeLog() {
+    StoreKey key = BatchedChangeLog.KEY;
+    return new BatchedChangeLog(
+        engine.env(), requests -> call(key, () -> store.changeLog(key, requests)));
   }
 
   private static StoreKey writtenKey(Invalidation invalidation) {

@@ -9,6 +9,7 @@ import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
 import dev.paddock.spi.ChangeListener;
+import dev.paddock.spi.ChangeLogRequest;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
@@ -173,6 +174,11 @@ public final class LateStore implements FillStore {
   @Override
   public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
     return ask(store -> store.generation(key, allShards));
+  }
+
+  @Override
+  public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
+    return ask(store -> store.changeLog(key, requests));
   }
 
   @Override

@@ -1,0 +1,186 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.spi.ChangeLogRequest;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.ShortLock;
+import dev.paddock.spi.StoreKey;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Sends one command to the log at a time, with all the requests that have come up meanwhile. */
+public final class BatchedChangeLog implements ChangeLog {
+
+  public static final StoreKey KEY = StoreKey.of("pdk:outbox:changes");
+
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final int BATCH = 256;
+  private static final int MAX_QUEUED = 200_000;
+  private static final long DRIFT_PER_MILLION = 500;
+
+  /** The reply is the earliest local time that surely follows the last change, if that is known. */
+  private record Call(ChangeLogRequest request, CompletableFuture<@Nullable Long> reply) {}
+
+  /** The server's clock showed at least so much when its reply arrived. */
+  private record Sample(long micros, long heardNanos) {
+    long latestNanosAt(long serverMicros) {
+      long nanos = (serverMicros - micros) * 1_000;
+      return heardNanos + nanos + Math.abs(nanos) / 1_000_000 * DRIFT_PER_MILLION;
+    }
+  }
+
+  private final Environment env;
+  private final Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store;
+  private final long process;
+  private final ShortLock lock = new ShortLock();
+  private final ArrayDeque<Call> queue = new ArrayDeque<>();
+  private boolean sending;
+  private volatile @Nullable Sample clock;
+  private volatile boolean available = true;
+
+  /** The store's stages always complete. */
+  public BatchedChangeLog(
+      Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store) {
+    this.env = env;
+    this.store = store;
+    this.process = env.randomLong();
+  }
+
+  @Override
+  public CompletableFuture<?> record(byte[] subject, long writer) {
+    Call call = call(true, subject, writer);
+    submit(List.of(call));
+    return call.reply;
+  }
+
+  @Override
+  public CompletableFuture<Boolean> isUnchanged(
+      List<byte[]> subjects, long sinceNanos, long writer) {
+    List<Call> calls = subjects.stream().map(subject -> call(false, subject, writer)).toList();
+    CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+    for (Call call : calls) {
+      all =
+          all.thenCombine(
+              call.reply.handle((changed, error) -> changed != null && changed - sinceNanos < 0),
+              Boolean::logicalAnd);
+    }
+    submit(calls);
+    return all;
+  }
+
+  @Override
+  public boolean isAvailable() {
+    return available;
+  }
+
+  private Call call(boolean records, byte[] subject, long writer) {
+    long hash = Long.parseUnsignedLong(RawValues.digest(subject), 0, 16, 16);
+    return new Call(
+        new ChangeLogRequest(records, hash, writer == NOBODY ? 0 : process + writer),
+        new CompletableFuture<>());
+  }
+
+  private void submit(List<Call> calls) {
+    boolean full;
+    boolean idle;
+    lock.lock();
+    try {
+      full = queue.size() >= MAX_QUEUED;
+      idle = !sending;
+      if (!full) {
+        queue.addAll(calls);
+        sending = true;
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (full) {
+      fail(calls, new StoreException("too many commands wait for the change log", null, false));
+    } else if (idle) {
+      sendNext();
+    }
+  }
+
+  private List<Call> take(int most) {
+    List<Call> taken = new ArrayList<>();
+    lock.lock();
+    try {
+      while (taken.size() < most && !queue.isEmpty()) {
+        taken.add(queue.remove());
+      }
+      // After a failure, the sender goes on even if it has found nothing to fail.
+      sending = !taken.isEmpty() || most > BATCH;
+    } finally {
+      lock.unlock();
+    }
+    return taken;
+  }
+
+  private void sendNext() {
+    List<Call> batch = take(BATCH);
+    if (batch.isEmpty()) {
+      return;
+    }
+    long sentNanos = env.nanoTime();
+    store
+        .apply(batch.stream().map(Call::request).toList())
+        .whenComplete(
+            (times, error) -> {
+              if (error == null) {
+                answer(batch, times, sentNanos);
+              } else {
+                // Those who waited for this command must not wait for a timeout of their own.
+                fail(take(Integer.MAX_VALUE), error);
+                fail(batch, error);
+              }
+              sendNext();
+            });
+  }
+
+  private static void fail(List<Call> calls, Throwable error) {
+    calls.forEach(call -> call.reply.completeExceptionally(error));
+  }
+
+  private void answer(List<Call> batch, List<Long> times, long sentNanos) {
+    if (times.isEmpty() && available) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "The outbox cannot use the hash "
+              + KEY
+              + ", so a late put or a transaction's snapshot may leave an old value in the cache."
+              + " Check that the Redis ACL allows that key, HGET, HSET and HDEL.");
+    }
+    available = !times.isEmpty();
+    Sample known = available ? heard(times.get(0), sentNanos) : null;
+    for (int i = 0; i < batch.size(); i++) {
+      batch.get(i).reply.complete(known == null ? null : known.latestNanosAt(times.get(i + 1)));
+    }
+  }
+
+  /**
+   * Keeps the reply that came back fastest, unless the new one proves that the clock has been set.
+   * A change whose reply this process has heard thus precedes all that begins afterwards, exactly.
+   */
+  private Sample heard(long micros, long sentNanos) {
+    Sample sample = new Sample(micros, env.nanoTime());
+    Sample known = clock;
+    if (known != null) {
+      long nanos = known.latestNanosAt(micros);
+      // A reading of the server's clock is up to a microsecond behind.
+      sample = nanos + 1_000 - sentNanos >= 0 && nanos - sample.heardNanos < 0 ? known : sample;
+    }
+    clock = sample;
+    return sample;
+  }
+}

@@ -1,0 +1,79 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import dev.paddock.spi.ChangeLogRequest;
+import dev.paddock.spi.StoreKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Calls the script of the change log. */
+final class ChangeLogCalls {
+
+  static final ScriptText SCRIPT =
+      ScriptText.withRules(List.of("common"), List.of("rules"), "CHANGE_LOG");
+
+  private static final int DIGITS = 16;
+
+  /** Servers before 7.2 report a script's forbidden command without a code. */
+  private static final Pattern FORBIDDEN =
+      Pattern.compile("NOPERM|WRONGTYPE|can't run this command|ACL failure");
+
+  private ChangeLogCalls() {}
+
+  static CompletionStage<List<Long>> call(
+      ScriptCaller scripts, StoreKey key, List<ChangeLogRequest> requests) {
+    byte[][] args = requests.stream().map(ChangeLogCalls::encode).toArray(byte[][]::new);
+    CompletableFuture<List<Long>> result = new CompletableFuture<>();
+    scripts
+        .call(
+            SCRIPT,
+            "CHANGE_LOG",
+            key,
+            new byte[][] {key.bytes()},
+            args,
+            (reply, clock) -> decode(reply, args.length + 1))
+        .whenComplete(
+            (times, error) -> {
+              if (error == null) {
+                result.complete(times);
+              } else if (error.getCause() instanceof RedisReplyException refusal
+                  && FORBIDDEN.matcher(String.valueOf(refusal.getMessage())).find()) {
+                result.complete(List.of());
+              } else {
+                result.completeExceptionally(error);
+              }
+            });
+    return result;
+  }
+
+  private static byte[] encode(ChangeLogRequest request) {
+    byte[] arg = new byte[1 + 2 * DIGITS];
+    arg[0] = (byte) (request.records() ? 'R' : 'Q');
+    Digits.putHex(arg, 1, request.subject());
+    Digits.putHex(arg, 1 + DIGITS, request.writer());
+    return arg;
+  }
+
+  private static List<Long> decode(@Nullable List<byte[]> reply, int count)
+      throws Replies.Undecodable {
+    if (reply == null || reply.size() != 1 || reply.get(0).length != count * DIGITS) {
+      throw new Replies.Undecodable("expected " + count + " times");
+    }
+    List<Long> times = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      long time = Digits.decimal(reply.get(0), i * DIGITS, DIGITS);
+      if (time < 0) {
+        throw new Replies.Undecodable("a time is invalid");
+      }
+      times.add(time);
+    }
+    return times;
+  }
+}

@@ -1,0 +1,193 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static dev.paddock.internal.claim.ChangeLog.NOBODY;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.testkit.InMemoryPaddock;
+import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.RequestFate;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The log by which a value's age is compared with the invalidations of its key. */
+final class ChangeLogTest {
+
+  private static final Duration STEP = Duration.ofMillis(20);
+
+  private final InMemoryPaddock fleet = InMemoryPaddock.virtual(1);
+  private final VirtualEnvironment env = fleet.environment();
+  private final InMemoryRedis redis = fleet.redis();
+  private final ChangeLog here = ChangeLog.open(fleet.paddock());
+  private final ChangeLog there = ChangeLog.open(fleet.newProcess());
+
+  @BeforeEach
+  void createLog() {
+    record(there, "first", NOBODY);
+  }
+
+  @AfterEach
+  void close() {
+    fleet.close();
+  }
+
+  private long now() {
+    env.advance(STEP);
+    return env.nanoTime();
+  }
+
+  private <T> T await(CompletableFuture<T> reply) {
+    return env.await(reply, Duration.ofMinutes(1));
+  }
+
+  private void record(ChangeLog log, String key, long writer) {
+    env.advance(STEP);
+    await(log.record(key.getBytes(UTF_8), writer));
+  }
+
+  private boolean isUnchanged(String key, long since, long writer) {
+    return await(here.isUnchanged(List.of(key.getBytes(UTF_8)), since, writer));
+  }
+
+  @Test
+  void change_countsForItsKeyAndForEarlierReadersOnly() {
+    long before = now();
+    record(there, "a", NOBODY);
+
+    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+    assertThat(isUnchanged("b", before, NOBODY)).isTrue();
+    assertThat(isUnchanged("a", now(), NOBODY)).isTrue();
+  }
+
+  @Test
+  void writer_ignoresItsOwnChanges_butNoOtherThatTheyFollow() {
+    long start = now();
+    record(here, "a", 7);
+    record(here, "a", 7);
+    assertThat(isUnchanged("a", start, 7)).isTrue();
+    assertThat(isUnchanged("a", start, NOBODY)).isFalse();
+
+    record(there, "a", 7);
+    record(here, "a", 7);
+    record(here, "a", 7);
+    assertThat(isUnchanged("a", start, 7)).isFalse();
+  }
+
+  @Test
+  void restartFromASnapshot_changesEveryKeyForEarlierReaders() {
+    long before = now();
+    InMemoryRedis.Saved snapshot = redis.save();
+    record(there, "a", NOBODY);
+    env.advance(Duration.ofSeconds(1));
+    redis.restart(snapshot);
+
+    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", now(), NOBODY)).isTrue();
+  }
+
+  @Test
+  void evictedLog_changesEveryKeyForEarlierReaders() {
+    long before = now();
+    record(there, "a", NOBODY);
+    redis.command("DEL", "pdk:outbox:changes");
+
+    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+  }
+
+  @Tag("ci")
+  @Test
+  void fullLog_forgetsItsOldestChanges_andRefusesOnlyReadersOlderThanThose() {
+    long before = now();
+    record(there, "a", NOBODY);
+    long between = now();
+    env.advance(STEP);
+    List<CompletableFuture<?>> changes = new ArrayList<>();
+    for (int i = 0; i < 16_384; i++) {
+      changes.add(there.record(("key" + i).getBytes(UTF_8), NOBODY));
+    }
+    await(CompletableFuture.allOf(changes.toArray(CompletableFuture[]::new)).thenApply(all -> 1));
+
+    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+    assertThat(isUnchanged("a", between, NOBODY)).isTrue();
+    assertThat(isUnchanged("key0", between, NOBODY)).isFalse();
+    assertThat((Long) redis.command("HLEN", "pdk:outbox:changes")).isEqualTo(2 * 16_384 + 4L);
+    assertThat(redis.commandCounts().get("EVALSHA")).as("batches").isLessThan(100L);
+  }
+
+  @Test
+  void fullRedis_stillRecords() {
+    long before = now();
+    redis.setOutOfMemory(true);
+    record(there, "a", NOBODY);
+
+    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+    assertThat(isUnchanged("b", before, NOBODY)).isTrue();
+  }
+
+  @Test
+  void outage_failsRecordsAndChecks_untilItEnds() {
+    long before = now();
+    redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+    assertThatThrownBy(() -> record(here, "a", NOBODY)).hasMessageContaining("did not reply");
+    assertThat(isUnchanged("b", before, NOBODY)).isFalse();
+
+    redis.setInterceptor(request -> RequestFate.DELIVERED);
+    assertThat(isUnchanged("b", before, NOBODY)).isTrue();
+    assertThat(here.isAvailable()).isTrue();
+  }
+
+  private record Change(int key, long begunNanos) {}
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void randomFaults_neverHideAConfirmedChange(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<RequestFate> faults =
+        List.of(RequestFate.LOST_REQUEST, RequestFate.LOST_REPLY, RequestFate.BROKEN_AFTER);
+    redis.setInterceptor(
+        request -> random.nextInt(40) == 0 ? faults.get(random.nextInt(3)) : RequestFate.DELIVERED);
+    List<Change> confirmed = new ArrayList<>();
+    InMemoryRedis.Saved snapshot = redis.save();
+    int stored = 0;
+    for (int step = 0; step < 400; step++) {
+      env.advance(Duration.ofMillis(random.nextInt(1, 30)));
+      int key = random.nextInt(8);
+      int action = random.nextInt(40);
+      if (action == 0) {
+        env.advance(Duration.ofMillis(300));
+        redis.restart(snapshot);
+      } else if (action == 1) {
+        snapshot = redis.save();
+      } else if (action < 20) {
+        Change change = new Change(key, env.nanoTime());
+        ChangeLog log = random.nextBoolean() ? here : there;
+        var unused = log.record(new byte[] {(byte) key}, 0).thenRun(() -> confirmed.add(change));
+      } else {
+        long since = env.nanoTime() - Duration.ofMillis(random.nextInt(600)).toNanos();
+        boolean changed =
+            confirmed.stream().anyMatch(each -> each.key == key && each.begunNanos - since >= 0);
+        if (await(here.isUnchanged(List.of(new byte[] {(byte) key}), since, NOBODY))) {
+          assertThat(changed).as("seed %d, step %d", seed, step).isFalse();
+          stored++;
+        }
+      }
+    }
+    assertThat(stored).isGreaterThan(20);
+  }
+}
