@@ -7,6 +7,7 @@ package dev.paddock.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -37,12 +39,13 @@ final class OutboxDelivery {
 
   private final BlockingQueue<Receipt> receipts = new LinkedBlockingQueue<>(MAX_RECEIPTS);
   private final Invalidator invalidator;
-  private final @Nullable HandlerCalls handler;
+  private final Outbox.@Nullable CustomHandler handler;
+  private final Map<Outbox.CustomHandler, HandlerCalls> calls = new ConcurrentHashMap<>();
   private final OutboxLog log;
 
   OutboxDelivery(Invalidator invalidator, Outbox.@Nullable CustomHandler handler, OutboxLog log) {
     this.invalidator = invalidator;
-    this.handler = handler == null ? null : new HandlerCalls(handler, invalidator.environment());
+    this.handler = handler;
     this.log = log;
   }
 
@@ -55,7 +58,8 @@ final class OutboxDelivery {
   /**
    * Sends one batch, equal rows only once, and returns how many rows were confirmed. Never fails.
    */
-  CompletableFuture<Integer> deliver(List<OutboxRow> rows) {
+  CompletableFuture<Integer> deliver(List<OutboxRow> rows, long writer) {
+    Outbox.CustomHandler via = handlerOf(writer);
     Map<ByteBuffer, CompletableFuture<Generation>> sent = new HashMap<>();
     AtomicInteger confirmed = new AtomicInteger();
     CompletableFuture<?>[] outcomes = new CompletableFuture<?>[rows.size()];
@@ -63,7 +67,8 @@ final class OutboxDelivery {
       OutboxRow row = rows.get(i);
       outcomes[i] =
           sent.computeIfAbsent(
-                  ByteBuffer.wrap(row.payload()), unused -> decode(row).thenCompose(this::send))
+                  ByteBuffer.wrap(row.payload()),
+                  unused -> decode(row).thenCompose(message -> send(message, via, writer)))
               .whenComplete(
                   (generation, error) -> {
                     if (error == null) {
@@ -84,7 +89,9 @@ final class OutboxDelivery {
   CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
     return decode(row)
         .thenCompose(
-            message -> invalidator.generation(message.invalidation(), message.custom() != null))
+            message ->
+                invalidatorOf(handlerOf(DeliveryRoute.RELAY))
+                    .generation(message.invalidation(), message.custom() != null))
         .<@Nullable Generation>handle(
             (generation, error) -> {
               if (error != null) {
@@ -99,30 +106,51 @@ final class OutboxDelivery {
     return completedFuture(row).thenApply(OutboxMessage::decode);
   }
 
+  private Outbox.@Nullable CustomHandler handlerOf(long writer) {
+    return writer == DeliveryRoute.RELAY && handler instanceof DeliveryRoute route
+        ? route.forRelay()
+        : handler;
+  }
+
+  private Invalidator invalidatorOf(Outbox.@Nullable CustomHandler via) {
+    return via instanceof DeliveryRoute route ? route.invalidator() : invalidator;
+  }
+
   /** Reads the generation first: a later one could belong to a server that missed the write. */
-  private CompletionStage<Generation> send(OutboxMessage message) {
+  private CompletionStage<Generation> send(
+      OutboxMessage message, Outbox.@Nullable CustomHandler via, long writer) {
+    Invalidator redis = invalidatorOf(via);
     Invalidation invalidation = message.invalidation();
     byte[] custom = message.custom();
+    CompletionStage<Generation> generation =
+        custom == null
+            ? redis.recentGeneration(invalidation)
+            : redis.generation(invalidation, true);
+    CompletionStage<Generation> ready =
+        via instanceof DeliveryRoute route
+            ? generation.thenCompose(
+                read -> route.announce(invalidation, custom, writer).thenApply(done -> read))
+            : generation;
     if (custom != null) {
-      return invalidator
-          .generation(invalidation, true)
-          .thenCompose(
-              generation -> handle(invalidation.cache(), custom).thenApply(done -> generation));
+      return ready.thenCompose(
+          read -> handle(via, invalidation.cache(), custom).thenApply(done -> read));
     }
     // Without a generation the row stays undelivered. The send is still awaited: if it fails too,
     // it queues a replay, which protects the caller's next read.
-    CompletionStage<Generation> generation = invalidator.recentGeneration(invalidation);
-    return generation
+    return ready
         .handle((read, error) -> invalidation)
-        .thenCompose(invalidator::send)
-        .thenCompose(done -> generation);
+        .thenCompose(redis::send)
+        .thenCompose(done -> ready);
   }
 
-  private CompletableFuture<Boolean> handle(String cache, byte[] payload) {
-    if (handler == null) {
+  private CompletableFuture<Boolean> handle(
+      Outbox.@Nullable CustomHandler via, String cache, byte[] payload) {
+    if (via == null) {
       throw new IllegalStateException("this process has no customHandler");
     }
-    return handler.submit(cache, payload);
+    return calls
+        .computeIfAbsent(via, each -> new HandlerCalls(each, invalidator.environment()))
+        .submit(cache, payload);
   }
 
   private long nextState(OutboxRow row, Generation generation) {

@@ -6,6 +6,7 @@ package dev.paddock.jdbc;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.Invalidator;
 import java.nio.ByteBuffer;
@@ -205,7 +206,7 @@ final class OutboxRelay {
       repeated.add(rows.size());
     }
     return then(
-        delivery.deliver(rows),
+        delivery.deliver(rows, DeliveryRoute.RELAY),
         confirmed -> {
           markDelivered();
           return completedFuture(full && (confirmed > 0 || state != OutboxRow.CLAIMED));

@@ -166,28 +166,30 @@ public final class OutboxTransaction {
   }
 
   /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
+  @SuppressWarnings("deprecation") // Its replacement needs Java 19.
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> committed = new ArrayList<>(rows);
     // A caller that forgot to flush loses only the protection against crashes.
     committed.addAll(unwritten);
     boolean complete = !overflowed;
     reset();
-    return deliver(committed).thenApply(confirmed -> complete && confirmed == committed.size());
+    return deliver(committed, Thread.currentThread().getId())
+        .thenApply(confirmed -> complete && confirmed == committed.size());
   }
 
-  private CompletableFuture<Integer> deliver(List<OutboxRow> committed) {
+  private CompletableFuture<Integer> deliver(List<OutboxRow> committed, long writer) {
     if (committed.size() <= OutboxStore.BATCH) {
-      return relay.delivery.deliver(committed);
+      return relay.delivery.deliver(committed, writer);
     }
     List<OutboxRow> rest = committed.subList(OutboxStore.BATCH, committed.size());
     return relay
         .delivery
-        .deliver(committed.subList(0, OutboxStore.BATCH))
+        .deliver(committed.subList(0, OutboxStore.BATCH), writer)
         .thenComposeAsync(
             confirmed ->
                 confirmed == 0
                     ? completedFuture(0)
-                    : deliver(rest).thenApply(more -> confirmed + more),
+                    : deliver(rest, writer).thenApply(more -> confirmed + more),
             invalidator.environment().executor());
   }
 

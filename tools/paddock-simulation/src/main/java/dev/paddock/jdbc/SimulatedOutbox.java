@@ -59,7 +59,7 @@ public final class SimulatedOutbox {
 
     /** Returns whether Redis confirmed every row. */
     public CompletableFuture<Boolean> afterCommit() {
-      return relay.delivery.deliver(rows).thenApply(confirmed -> confirmed == rows.size());
+      return relay.delivery.deliver(rows, 1).thenApply(confirmed -> confirmed == rows.size());
     }
   }
 }

@@ -1,0 +1,32 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jdbc.internal;
+
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** A custom handler that also decides how all other rows reach Redis. */
+public interface DeliveryRoute extends Outbox.CustomHandler {
+
+  /** The writer of a row that a relay delivers. */
+  long RELAY = 0;
+
+  /** Reads generations from the server on which this route's handler works. */
+  Invalidator invalidator();
+
+  /**
+   * Runs before each delivery, which counts only if this succeeds.
+   *
+   * @param custom the payload of a custom row
+   * @param writer the id of the thread that has committed the row, or {@link #RELAY}
+   */
+  CompletionStage<?> announce(Invalidation invalidation, byte @Nullable [] custom, long writer);
+
+  /** Returns the route for a relay's next batch: this one, or always the same other one. */
+  DeliveryRoute forRelay();
+}
