@@ -111,6 +111,25 @@ final class Ledger {
                     .toArray(CompletableFuture[]::new)));
   }
 
+  /** The writes of direct deleters for which no caller is waiting. */
+  List<KeyWrite> unconfirmedKeys() {
+    return locked(
+        () ->
+            keys.values().stream()
+                .filter(write -> write.guard != Guard.NONE && write.deleter.isDirect())
+                .toList());
+  }
+
+  /** The clears of direct deleters for which no caller is waiting, and that are not given up. */
+  List<Clear> unconfirmedClears() {
+    return locked(
+        () ->
+            clears.stream()
+                .filter(clear -> clear.state == State.BACKGROUND || clear.state == State.QUEUED)
+                .filter(clear -> clear.deleter.isDirect())
+                .toList());
+  }
+
   // ---------------------------------------------------------------- keys
 
   KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {

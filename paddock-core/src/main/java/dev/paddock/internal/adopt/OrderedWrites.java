@@ -225,21 +225,24 @@ final class OrderedWrites implements Writes {
     return queued;
   }
 
-  private void sweep(Clear clear, CompletableFuture<?> revoked) {
-    Deleter.Sweep sweep =
-        new Deleter.Sweep() {
-          @Override
-          public List<byte[]> beginBatch(List<byte[]> found) {
-            return ledger.beginBatch(clear, found.stream().map(KeyRange::key).toList()).stream()
-                .map(KeyRange::bytes)
-                .toList();
-          }
+  private Deleter.Sweep batchesOf(Clear clear) {
+    return new Deleter.Sweep() {
+      @Override
+      public List<byte[]> beginBatch(List<byte[]> found) {
+        return ledger.beginBatch(clear, found.stream().map(KeyRange::key).toList()).stream()
+            .map(KeyRange::bytes)
+            .toList();
+      }
 
-          @Override
-          public void endBatch() {
-            ledger.endBatch(clear);
-          }
-        };
+      @Override
+      public void endBatch() {
+        ledger.endBatch(clear);
+      }
+    };
+  }
+
+  private void sweep(Clear clear, CompletableFuture<?> revoked) {
+    Deleter.Sweep sweep = batchesOf(clear);
     revoked
         .thenCompose(
             ignored ->
@@ -340,6 +343,29 @@ final class OrderedWrites implements Writes {
       sweep(clear, fences.revokeAll(clear));
     }
     return clear.attempt;
+  }
+
+  @Override
+  public CompletableFuture<?> finishWith(Deleter spare) {
+    List<CompletionStage<?>> all = new ArrayList<>();
+    for (KeyWrite write : ledger.unconfirmedKeys()) {
+      byte[] key = write.key.bytes();
+      all.add(
+          spare
+              .revoke(key, null, null)
+              .thenCompose(revoked -> spare.delete(key, write.digest))
+              .thenRun(() -> ended(write, null, null)));
+    }
+    for (Clear clear : ledger.unconfirmedClears()) {
+      byte[] pattern = clear.range.bytes();
+      all.add(
+          spare
+              .revokeAll(pattern, key -> false)
+              .thenCompose(revoked -> spare.deleteAll(pattern, batchesOf(clear)))
+              .thenRun(() -> ended(clear, null)));
+    }
+    return CompletableFuture.allOf(
+        all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
   }
 
   int queued() {

@@ -56,6 +56,12 @@ public interface Writes {
   /** Evicts or clears in the background. */
   void evict(Change change);
 
+  /**
+   * Evicts what the unconfirmed writes of direct deleters cover through another deleter, without
+   * waiting for the commands in progress. For a connection that is stuck at shutdown.
+   */
+  CompletableFuture<?> finishWith(Deleter spare);
+
   /** Fences the loads in progress in the background, and leaves values alone. */
   Pending fence(Change change);
 

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,14 @@ public final class OutboxSettings {
 
   /** DataSource bean name: the only or primary one by default. */
   private @Nullable String dataSource;
+
+  /** Further DataSource beans whose transactions get rows: none by default. */
+  private List<String> otherDataSources = List.of();
+
+  /**
+   * Further schemas, or MySQL databases, whose tables are relayed from startup: none by default.
+   */
+  private List<String> schemas = List.of();
 
   /** Separates applications that share the table: spring.application.name by default. */
   private @Nullable String name;
@@ -51,6 +60,26 @@ public final class OutboxSettings {
   /** Sets {@code data-source}. */
   public void setDataSource(@Nullable String dataSource) {
     this.dataSource = dataSource;
+  }
+
+  /** Returns {@code other-data-sources}. */
+  public List<String> getOtherDataSources() {
+    return otherDataSources;
+  }
+
+  /** Sets {@code other-data-sources}. */
+  public void setOtherDataSources(List<String> otherDataSources) {
+    this.otherDataSources = List.copyOf(otherDataSources);
+  }
+
+  /** Returns {@code schemas}. */
+  public List<String> getSchemas() {
+    return schemas;
+  }
+
+  /** Sets {@code schemas}. */
+  public void setSchemas(List<String> schemas) {
+    this.schemas = List.copyOf(schemas);
   }
 
   /** Returns {@code name}, or null if it is not set. */

@@ -37,15 +37,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
@@ -56,8 +53,6 @@ import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
@@ -527,34 +522,12 @@ final class OutboxIT {
         "CREATE TABLE");
     assertFails(two, "paddock.outbox.data-source to one of the DataSource beans [orders, reports]");
     assertFails(one.withPropertyValues("paddock.outbox.table=a;b"), "paddock.outbox.table = a;b");
+    assertFails(
+        one.withPropertyValues("paddock.outbox.other-data-sources=missing"),
+        "paddock.outbox.other-data-sources = missing");
     Outbox.createTable(database);
     two.withPropertyValues("paddock.outbox.data-source=orders")
         .run(context -> assertThat(context).hasNotFailed());
-  }
-
-  @Test
-  @ExtendWith(OutputCaptureExtension.class)
-  void routingDataSource_isReportedAtStartup(CapturedOutput output) throws SQLException {
-    Outbox.createTable(database);
-    var runner = Contexts.runner(redis.port()).withPropertyValues(ENABLED);
-    runner
-        .withBean(DataSource.class, () -> database)
-        .run(context -> assertThat(context).hasNotFailed());
-    assertThat(output).doesNotContain("routing DataSource");
-
-    AbstractRoutingDataSource tenants =
-        new AbstractRoutingDataSource() {
-          @Override
-          protected Object determineCurrentLookupKey() {
-            return "first";
-          }
-        };
-    tenants.setTargetDataSources(Map.of("first", database));
-    tenants.afterPropertiesSet();
-    runner
-        .withBean(DataSource.class, () -> new LazyConnectionDataSourceProxy(tenants))
-        .run(context -> assertThat(context).hasNotFailed());
-    assertThat(output).contains("routing DataSource");
   }
 
   private static void assertFails(ApplicationContextRunner runner, String message) {

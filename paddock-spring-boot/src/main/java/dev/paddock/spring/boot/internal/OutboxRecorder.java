@@ -4,8 +4,10 @@
  */
 package dev.paddock.spring.boot.internal;
 
+import dev.paddock.Cache;
 import dev.paddock.jdbc.OutboxTransaction;
 import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
 
 /** Adds a row to the outbox if the calling thread is in a transaction that can take one. */
 public interface OutboxRecorder {
@@ -17,4 +19,19 @@ public interface OutboxRecorder {
   }
 
   void record(Row row);
+
+  /** Whether the following methods work. Without an outbox or its change log, they return null. */
+  default boolean checksValues() {
+    return false;
+  }
+
+  /** Returns the check of what this thread loads, or null if it is not in a transaction. */
+  default @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
+    return null;
+  }
+
+  /** Returns the check of what this thread is about to put. */
+  default @Nullable ValueCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
+    return null;
+  }
 }

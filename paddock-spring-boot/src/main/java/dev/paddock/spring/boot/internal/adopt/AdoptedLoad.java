@@ -8,8 +8,6 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.claim.Grant.Fill;
-import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
@@ -33,27 +31,13 @@ final class AdoptedLoad {
   /** How long a lease waits for a commit. Transactions may be waiting for each other's keys. */
   private static final Duration COMMIT_WAIT = Duration.ofSeconds(2);
 
-  private static final Duration CUSTOM_WRITE_WAIT = Duration.ofSeconds(1);
-
   /** The loads whose result is this thread's next write of their key. */
   private static final ThreadLocal<@Nullable Map<Object, AdoptedLoad>> EXPECTED =
       new ThreadLocal<>();
 
   private final AdoptedRead read;
-  private final WriterBinding writer;
   private final Grant grant;
-  private final boolean background;
-
-  /** Whether the thread that writes the value can wait for the fill. */
-  private final boolean blocking;
-
-  /** Whether the value gets no put without a lease, which could cost a second timeout. */
-  private final boolean timedOut;
-
-  private volatile @Nullable CompletableFuture<Fill> outcome;
-
-  /** What the caller still has to wait for. */
-  private volatile CompletableFuture<?> written = completedFuture(true);
+  private final AdoptedFill fill;
 
   private boolean deferred;
   private boolean committing;
@@ -64,11 +48,9 @@ final class AdoptedLoad {
   AdoptedLoad(
       AdoptedRead read, Grant grant, boolean background, boolean blocking, boolean timedOut) {
     this.read = read;
-    this.writer = read.writer();
+
     this.grant = grant;
-    this.background = background;
-    this.blocking = blocking;
-    this.timedOut = timedOut;
+    this.fill = new AdoptedFill(read, grant, background, blocking, timedOut);
   }
 
   Grant grant() {
@@ -122,11 +104,7 @@ final class AdoptedLoad {
       return true;
     }
     load.forget();
-    if (load.writer.isDirect()) {
-      load.fill(value, ttl);
-    } else {
-      load.fillIndirectly(value, ttl);
-    }
+    load.fill.store(value, ttl);
     return true;
   }
 
@@ -178,80 +156,28 @@ final class AdoptedLoad {
           @Override
           public void afterCompletion(int status) {
             forget();
-            grant.skip(null);
+            if (fill.written() == null) {
+              grant.skip(null);
+            }
           }
         });
   }
 
-  private void fill(byte[] value, @Nullable Duration ttl) {
-    boolean waits = blocking && !background;
-    CompletableFuture<Fill> filled;
-    RuntimeException outage;
-    try (CallerThread thread = writer.route().onCaller()) {
-      filled = grant.fill(value, ttl);
-      outcome = filled;
-      thread.sendUntil(() -> !waits || filled.isDone());
-      outage = thread.outage();
-    }
-    if (outage != null) {
-      throw outage;
-    }
-    if (waits || filled.isDone()) {
-      afterFill(filled.join(), value, ttl);
-      return;
-    }
-    CompletableFuture<?> done =
-        background
-            ? filled.thenAccept(fill -> afterFill(fill, value, ttl))
-            : filled.thenAcceptAsync(
-                fill -> afterFill(fill, value, ttl), read.cache().coordinator().executor());
-    written = background ? written : done;
-  }
-
-  /**
-   * If Redis is unavailable to the engine, the application's writer stores the value, and reports
-   * errors, as it would without Paddock. In the background there are no errors to report.
-   */
-  private void afterFill(Fill fill, byte[] value, @Nullable Duration ttl) {
-    boolean unstored = fill == Fill.UNPROTECTED || (fill == Fill.FAILED && !background);
-    if (unstored && !timedOut) {
-      read.put(value, ttl, background);
-    } else if (!unstored && fill != Fill.FAILED) {
-      writer.statistics().incPuts(read.cache().name());
-    }
-  }
-
-  /** Lets a custom writer store the value, and undoes that if the lease turns out to be revoked. */
-  @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
-  private void fillIndirectly(byte[] value, @Nullable Duration ttl) {
-    if (timedOut || !grant.isStorable()) {
-      grant.skip(null);
-      return;
-    }
-    String name = read.cache().name();
-    if (writer.targetWritesInBackground()) {
-      Workers.awaitQuietly(writer.target().store(name, read.key(), value, ttl), CUSTOM_WRITE_WAIT);
-    } else {
-      writer.target().put(name, read.key(), value, ttl);
-    }
-    if (announce().join() == Fill.REFUSED) {
-      writer.uncounted().remove(name, read.key());
-    }
-  }
-
   /** Tells waiters that a custom writer has the value. */
-  CompletableFuture<Fill> announce() {
-    CompletableFuture<Fill> filled = grant.fill(new byte[0], Duration.ofMillis(1));
-    outcome = filled;
-    return filled;
+  void announce() {
+    fill.announce();
   }
 
   /** Ends the load. The result completes when the caller may return. */
   CompletableFuture<?> finish(@Nullable Throwable failure) {
-    if (outcome != null || (deferred && failure == null)) {
+    CompletableFuture<?> written = fill.written();
+    if (written != null) {
       return written;
     }
-    CallerThread thread = writer.route().onCaller();
+    if (deferred && failure == null) {
+      return completedFuture(true);
+    }
+    CallerThread thread = read.writer().route().onCaller();
     try (thread) {
       return failure == null || failure instanceof UnstoredResult
           ? grant.skip(failure)
@@ -259,12 +185,7 @@ final class AdoptedLoad {
     }
   }
 
-  /** Whether an eviction or put has kept the value out of the cache. */
   CompletableFuture<Boolean> wasRefused() {
-    CompletableFuture<Fill> filled = outcome;
-    return filled == null
-        ? completedFuture(false)
-        : filled.thenApplyAsync(
-            fill -> fill == Fill.REFUSED, read.cache().coordinator().executor());
+    return fill.wasRefused();
   }
 }

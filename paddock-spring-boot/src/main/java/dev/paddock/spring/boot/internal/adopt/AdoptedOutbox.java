@@ -6,10 +6,15 @@ package dev.paddock.spring.boot.internal.adopt;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import dev.paddock.spring.boot.internal.connection.SpareRoute;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -21,6 +26,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.util.ByteUtils;
 
@@ -64,6 +71,10 @@ public final class AdoptedOutbox {
     return !OutboxRecorder.NONE.equals(recorder);
   }
 
+  OutboxRecorder recorder() {
+    return recorder;
+  }
+
   public void recordIn(OutboxRecorder recorder) {
     this.recorder = recorder;
   }
@@ -94,26 +105,88 @@ public final class AdoptedOutbox {
     rows.custom(cache.engine(), AdoptedForm.leaseKey(key), payload.array());
   }
 
-  public void deliver(byte[] bytes) {
-    ByteBuffer payload = ByteBuffer.wrap(bytes);
-    byte kind = payload.get();
-    String name = new String(take(payload, payload.getInt()), UTF_8);
-    byte[] kept = take(payload, kind == PUT ? DIGEST_BYTES : 0);
-    byte[] key = take(payload, payload.remaining());
-    AdoptedCache cache = store.cache(name);
+  /**
+   * A custom row.
+   *
+   * @param kept the digest of a value that is to stay, or no bytes
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  public record Row(String cache, KeyRange range, byte[] kept) {
+
+    public static Row of(byte[] bytes) {
+      ByteBuffer payload = ByteBuffer.wrap(bytes);
+      byte kind = payload.get();
+      String name = new String(take(payload, payload.getInt()), UTF_8);
+      byte[] kept = take(payload, kind == PUT ? DIGEST_BYTES : 0);
+      byte[] key = take(payload, payload.remaining());
+      return new Row(name, kind == PATTERN ? KeyRange.pattern(key) : KeyRange.key(key), kept);
+    }
+
+    private boolean isPut() {
+      return kept.length > 0;
+    }
+
+    private boolean keeps(byte @Nullable [] stored) {
+      return stored != null && Arrays.equals(digest(stored), kept);
+    }
+  }
+
+  public void deliver(Row row) {
+    AdoptedCache cache = store.cache(row.cache);
     List<WriterBinding> writers = new ArrayList<>(customWriters);
     Optional.ofNullable(standardWriter).ifPresent(writers::add);
     if (cache == null || writers.isEmpty()) {
-      throw new IllegalStateException("this process has not adopted cache " + name);
+      throw new IllegalStateException("this process has not adopted cache " + row.cache);
     }
     for (WriterBinding writer : writers) {
-      AdoptedRead read = new AdoptedRead(writer, cache, key);
-      byte[] stored = kind == PUT && read.settle() ? read.readAgain() : null;
-      if (stored == null || !Arrays.equals(digest(stored), kept)) {
-        new AdoptedWrites(writer, cache)
-            .deleteNow(kind == PATTERN ? KeyRange.pattern(key) : KeyRange.key(key));
+      AdoptedRead read = new AdoptedRead(writer, cache, row.range.bytes());
+      if (!row.keeps(row.isPut() && read.settle() ? read.readAgain() : null)) {
+        new AdoptedWrites(writer, cache).deleteNow(row.range);
       }
     }
+  }
+
+  /** Delivers a row of the standard writer on another connection than the application's. */
+  public void deliver(Row row, FactoryRoute spare) {
+    byte[] key = row.range.bytes();
+    if (row.isPut()
+        && row.keeps(new FactoryTransport(spare, false).get(key).toCompletableFuture().join())) {
+      return;
+    }
+    Deleter deleter = deleterOn(spare, row.cache);
+    if (row.range.isPattern()) {
+      deleter.revokeAll(key, spared -> false).toCompletableFuture().join();
+      deleter.deleteAll(key, RedisDeleter.EVERYTHING).toCompletableFuture().join();
+    } else {
+      deleter.revoke(key, null, null).toCompletableFuture().join();
+      deleter.delete(key, null).toCompletableFuture().join();
+    }
+  }
+
+  private Deleter deleterOn(FactoryRoute spare, String cache) {
+    WriterBinding writer = standardWriter;
+    if (writer == null) {
+      throw new IllegalStateException("this process has not adopted cache " + cache);
+    }
+    return new FactoryDeleter(writer, spare, cache, count -> {});
+  }
+
+  /**
+   * Sends the writes that the application's connection has not confirmed on a new one, as
+   * evictions. The caller runs the last step to close that connection.
+   */
+  public CompletableFuture<?> finishOnSpare(Consumer<Runnable> lastStep) {
+    List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();
+    SpareRoute spare =
+        unfinished.isEmpty() || standardWriter == null ? null : SpareRoute.of(store.factory());
+    if (spare == null) {
+      return CompletableFuture.completedFuture(true);
+    }
+    lastStep.accept(spare::close);
+    return CompletableFuture.allOf(
+        unfinished.stream()
+            .map(cache -> cache.writes().finishWith(deleterOn(spare.route(), cache.name())))
+            .toArray(CompletableFuture[]::new));
   }
 
   private static byte[] take(ByteBuffer payload, int length) {

@@ -13,15 +13,19 @@ import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.ValueCheck;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
@@ -42,23 +46,85 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     if (AdoptedLoad.fills(new AdoptedRead(writer, cache, key), value, ttl)) {
       return null;
     }
-    if (WriteIntent.current() == WriteIntent.FILL) {
-      return new AdoptedRead(writer, cache, key).skipsFills() ? null : call.proceed();
+    boolean fill = WriteIntent.current() == WriteIntent.FILL;
+    if (fill && new AdoptedRead(writer, cache, key).skipsFills()) {
+      return null;
     }
+    AdoptedOutbox outbox = writer.store().outbox();
     if (WriteIntent.current() == WriteIntent.UPDATE) {
-      writer.store().outbox().recordPut(cache, key, value);
+      outbox.recordPut(cache, key, value);
+    }
+    ValueCheck check = outbox.recorder().checkOfPut(cache.name(), cache.engine(), key);
+    if (fill && check == null) {
+      return call.proceed();
     }
     Change change = change(KeyRange.key(key), value, writer.deleter(cache.name()));
     if (!writer.isBackground()) {
-      return inOrder(change, call);
+      return check == null ? inOrder(change, call) : putChecked(key, change, check, fill, call);
     }
     writer.statistics().incPuts(cache.name());
-    inBackground(
-        () ->
-            cache
-                .writes()
-                .put(change, () -> writer.uncounted().store(cache.name(), key, value, ttl)));
+    Supplier<CompletionStage<?>> store =
+        () -> writer.uncounted().store(cache.name(), key, value, ttl);
+    Supplier<CompletionStage<?>> send =
+        check == null ? store : () -> checked(change, check, fill, store);
+    if (fill) {
+      var unused = send.get();
+    } else {
+      inBackground(() -> cache.writes().put(change, send));
+    }
     return null;
+  }
+
+  /** Evicts in place of a put whose value a later commit has outdated. */
+  private @Nullable Object putChecked(
+      byte[] key, Change put, ValueCheck check, boolean fill, MethodInvocation call)
+      throws Throwable {
+    if (check.beforePut().join()) {
+      try {
+        return fill ? call.proceed() : inOrder(put, call);
+      } finally {
+        check.afterPut(() -> undo(put));
+      }
+    }
+    if (!fill && writer.isDirect()) {
+      // Readers in this process wait for it, and the caller may have waited for a timeout already.
+      undo(put);
+    } else if (!fill) {
+      // A custom writer may depend on the caller's thread.
+      inOrder(new Change(put.range(), null, put.deleter(), put.own()), () -> remove(key), call);
+    }
+    return null;
+  }
+
+  @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
+  private @Nullable Object remove(byte[] key) {
+    writer.uncounted().remove(cache.name(), key);
+    return null;
+  }
+
+  /** As {@link #putChecked}, in the background. */
+  private CompletionStage<?> checked(
+      Change put, ValueCheck check, boolean fill, Supplier<CompletionStage<?>> store) {
+    CompletableFuture<Boolean> due = check.beforePut();
+    return due.thenComposeAsync(
+        current -> {
+          if (!current) {
+            if (!fill) {
+              undo(put);
+            }
+            return completedFuture(false);
+          }
+          return store
+              .get()
+              .whenComplete((stored, failure) -> check.afterPut(() -> undo(put)))
+              .thenApply(stored -> true);
+        },
+        // The put may have to connect, which a thread of the store must not do.
+        due.isDone() ? Runnable::run : cache.coordinator().executor());
+  }
+
+  private void undo(Change put) {
+    cache.writes().evict(new Change(put.range(), null, put.deleter(), List.of()));
   }
 
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
@@ -141,9 +207,14 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   /** Runs the application's own command, and queues it for replay if it fails. */
   private @Nullable Object inOrder(Change change, MethodInvocation call) throws Throwable {
+    return inOrder(change, call::proceed, call);
+  }
+
+  private @Nullable Object inOrder(Change change, Command command, MethodInvocation call)
+      throws Throwable {
     Writes.Write write = cache.writes().begin(change);
     try {
-      return send(change, write, true, call::proceed);
+      return send(change, write, true, command);
     } catch (UnsupportedOperationException e) {
       // A replay would never succeed either.
       write.succeeded();

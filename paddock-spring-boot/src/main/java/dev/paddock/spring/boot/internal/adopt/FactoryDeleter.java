@@ -33,6 +33,7 @@ class FactoryDeleter extends RedisDeleter {
 
   final WriterBinding writer;
   final String name;
+  private final FactoryRoute route;
   private final IntConsumer cleared;
 
   /**
@@ -41,6 +42,11 @@ class FactoryDeleter extends RedisDeleter {
    * @param cleared counts the values that a clear has deleted
    */
   FactoryDeleter(WriterBinding writer, String name, IntConsumer cleared) {
+    this(writer, writer.route(), name, cleared);
+  }
+
+  FactoryDeleter(WriterBinding writer, FactoryRoute route, String name, IntConsumer cleared) {
+    this.route = route;
     this.writer = writer;
     this.name = name;
     this.cleared = cleared;
@@ -53,32 +59,24 @@ class FactoryDeleter extends RedisDeleter {
 
   @Override
   protected CompletionStage<?> del(byte[] key) {
-    return writer
-        .route()
-        .<@Nullable Long>send(
-            null,
-            connection -> connection.keyCommands().del(key),
-            () -> connection -> connection.keyCommands().unlink(ByteBuffer.wrap(key)));
+    return route.<@Nullable Long>send(
+        null,
+        connection -> connection.keyCommands().del(key),
+        () -> connection -> connection.keyCommands().unlink(ByteBuffer.wrap(key)));
   }
 
   @Override
   protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
     byte[][] all = FactoryTransport.concat(new byte[][] {key}, args);
-    return writer
-        .route()
-        .<@Nullable Object>send(
-            null,
-            connection -> connection.scriptingCommands().eval(script, ReturnType.VALUE, 1, all),
-            () ->
-                connection ->
-                    connection
-                        .scriptingCommands()
-                        .eval(
-                            ByteBuffer.wrap(script),
-                            ReturnType.VALUE,
-                            1,
-                            FactoryTransport.wrap(all))
-                        .singleOrEmpty());
+    return route.<@Nullable Object>send(
+        null,
+        connection -> connection.scriptingCommands().eval(script, ReturnType.VALUE, 1, all),
+        () ->
+            connection ->
+                connection
+                    .scriptingCommands()
+                    .eval(ByteBuffer.wrap(script), ReturnType.VALUE, 1, FactoryTransport.wrap(all))
+                    .singleOrEmpty());
   }
 
   @Override
@@ -102,8 +100,7 @@ class FactoryDeleter extends RedisDeleter {
   private CompletionStage<?> sweep(byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
     ScanOptions options =
         scan == 0 ? null : ScanOptions.scanOptions().count(scan).match(pattern).build();
-    return writer
-        .route()
+    return route
         .send(
             null,
             connection -> sweep(connection.keyCommands(), pattern, options, sweep),

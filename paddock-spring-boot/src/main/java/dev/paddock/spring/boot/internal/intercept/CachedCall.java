@@ -55,6 +55,7 @@ public final class CachedCall implements CacheOperationInvoker {
   private @Nullable CallerContext context;
   private boolean hasNativeCache;
   private volatile boolean takenOver;
+  private volatile @Nullable Object observation;
   private volatile @Nullable TooManyLoadsException refusal;
 
   CachedCall(
@@ -84,6 +85,15 @@ public final class CachedCall implements CacheOperationInvoker {
         && invocation.getThis() != null
         && SpringInternals.unproxied(operations.get(0).getTarget())
             == SpringInternals.unproxied(invocation.getThis());
+  }
+
+  /** What the {@link CallObserver} keeps about this call. */
+  public @Nullable Object observation() {
+    return observation;
+  }
+
+  public void observation(Object state) {
+    observation = state;
   }
 
   public Method method() {

@@ -13,5 +13,5 @@ public interface CallObserver {
   @Nullable Object run(CachedCall call, CacheOperationInvoker execution);
 
   /** Runs the put of a {@code CachePut} method. */
-  void update(Cache cache, Object key, Runnable put);
+  void update(CachedCall call, Cache cache, Object key, Runnable put);
 }

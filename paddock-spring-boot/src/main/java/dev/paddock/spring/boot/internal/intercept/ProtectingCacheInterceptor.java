@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.adopt.WriterRead;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.Permits;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -41,8 +42,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   private static final long serialVersionUID = 1;
   private static final ThreadLocal<@Nullable CachedCall> CALL = new ThreadLocal<>();
 
-  /** Whether the operation that this thread last cleared to put is a {@code CachePut}. */
-  private static final ThreadLocal<Boolean> UPDATING = ThreadLocal.withInitial(() -> false);
+  /**
+   * The call of the operation that this thread last cleared to put, if that is a {@code CachePut}.
+   */
+  private static final ThreadLocal<@Nullable WeakReference<CachedCall>> UPDATING =
+      new ThreadLocal<>();
 
   private final transient Supplier<Protection> protection;
   private transient volatile @Nullable CallObserver observer;
@@ -196,16 +200,18 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   @Override
   protected void doPut(Cache cache, Object key, @Nullable Object value) {
-    if (!UPDATING.get()) {
+    WeakReference<CachedCall> updating = UPDATING.get();
+    if (updating == null) {
       put(HookedCache.unwrap(cache), key, value);
       return;
     }
     Runnable update = () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
     CallObserver calls = observer;
-    if (calls == null) {
+    CachedCall call = updating.get();
+    if (calls == null || call == null) {
       update.run();
     } else {
-      calls.update(cache, key, update);
+      calls.update(call, cache, key, update);
     }
   }
 
@@ -283,7 +289,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
     private boolean accepts(@Nullable Object value) {
       boolean puts = super.canPutToCache(value);
-      UPDATING.set(!isCacheable());
+      UPDATING.set(isCacheable() ? null : new WeakReference<>(call));
       return puts;
     }
 

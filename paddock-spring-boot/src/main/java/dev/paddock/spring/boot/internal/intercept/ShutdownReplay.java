@@ -7,6 +7,8 @@ package dev.paddock.spring.boot.internal.intercept;
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.internal.Workers;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -17,7 +19,8 @@ import org.springframework.context.SmartLifecycle;
  * because Spring has stopped the connection factories by then.
  */
 public final class ShutdownReplay implements SmartLifecycle {
-  private static final Duration LIMIT = Duration.ofSeconds(4);
+  /** How long each of the two steps may take. */
+  private static final Duration LIMIT = Duration.ofSeconds(2);
 
   private final ConfigurableListableBeanFactory beans;
   private volatile boolean running;
@@ -56,11 +59,20 @@ public final class ShutdownReplay implements SmartLifecycle {
         Protection.adoptedStores(beans)
             .map(store -> store.route().idle())
             .toArray(CompletableFuture[]::new);
-    // Each queue logs what it still holds when it is closed.
-    Workers.awaitQuietly(
+    CompletableFuture<?> usual =
         CompletableFuture.allOf(
-            CompletableFuture.allOf(replays), CompletableFuture.allOf(commands)),
-        LIMIT);
+            CompletableFuture.allOf(replays), CompletableFuture.allOf(commands));
+    Workers.awaitQuietly(usual, LIMIT);
+
+    // After an outage, the application's client may wait half a minute before it reconnects.
+    List<Runnable> closers = new ArrayList<>();
+    CompletableFuture<?>[] spares =
+        Protection.adoptedStores(beans)
+            .map(store -> store.outbox().finishOnSpare(closers::add))
+            .toArray(CompletableFuture[]::new);
+    // Each queue logs what it still holds when it is closed.
+    Workers.awaitQuietly(CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), LIMIT);
+    closers.forEach(Runnable::run);
   }
 
   private static CompletableFuture<@Nullable Object> flush(Paddock engine) {

@@ -5,9 +5,12 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.LoadContext;
+import dev.paddock.spring.boot.internal.ValueCheck;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
 import java.time.Duration;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,21 +20,34 @@ import org.jspecify.annotations.Nullable;
 final class CacheLoad {
   private final ValueTypes types;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
+  private final Supplier<@Nullable ValueCheck> checks;
   private volatile @Nullable Object original;
   private volatile @Nullable Object offered;
 
-  CacheLoad(ValueTypes types, Function<@Nullable Object, @Nullable Duration> timeToLive) {
+  CacheLoad(
+      ValueTypes types,
+      Function<@Nullable Object, @Nullable Duration> timeToLive,
+      Supplier<@Nullable ValueCheck> checks) {
+    this.checks = checks;
     this.types = types;
     this.timeToLive = timeToLive;
   }
 
   /**
-   * Returns what the engine gets for a result. This object stands in for one that can't be copied.
+   * Returns what the engine gets for a result. This object stands in for one that can't be copied,
+   * or that this thread's transaction may have read before a change of the key.
    */
   @Nullable Object offer(@Nullable Object value, LoadContext<Object, Object> context) {
     if (value instanceof UnstoredResult) {
       context.skipCaching();
       return value;
+    }
+    ValueCheck check = checks.get();
+    if (check != null && !check.isCurrent().join()) {
+      context.skipCaching();
+      original = value;
+      offered = this;
+      return this;
     }
     Duration ttl = timeToLive.apply(value);
     if (ttl != null) {
@@ -55,8 +71,8 @@ final class CacheLoad {
     return answer instanceof CacheLoad && answer != this;
   }
 
-  /** Returns the original if the engine's answer is this caller's own result, else null. */
-  @Nullable Object originalOf(@Nullable Object answer) {
-    return answer == offered ? original : null;
+  /** Returns the original if the engine's answer is this caller's own result, else its copy. */
+  @Nullable Object resultOf(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
+    return answer != null && answer == offered ? original : copy.apply(answer);
   }
 }

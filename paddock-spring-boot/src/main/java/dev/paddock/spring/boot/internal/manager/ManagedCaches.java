@@ -165,7 +165,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
             tagged ? keys::currentTag : () -> null,
             computedTtl ? spring : null,
             setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
-            row -> outbox.record(row));
+            () -> outbox);
     return new SpringCache(
         name, cache, types, policy, new TransactionalReads(name, methods), errors);
   }

@@ -49,7 +49,10 @@ public final class NativeEntry implements ProtectedEntry {
 
   /** Whether the cache is configured to run blocking methods on other threads. */
   public boolean loadsElsewhere() {
-    CacheConfiguration<?, ?> configuration = configuration();
+    return loadsElsewhere(configuration());
+  }
+
+  static boolean loadsElsewhere(CacheConfiguration<?, ?> configuration) {
     return !configuration.refreshOnCaller()
         || configuration.softLoadTimeout() != null
         || configuration.hardLoadTimeout() != null;

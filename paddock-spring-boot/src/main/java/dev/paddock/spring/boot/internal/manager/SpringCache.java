@@ -17,6 +17,7 @@ import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.ValueCheck;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.load.Permits;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
@@ -69,7 +70,7 @@ public final class SpringCache implements Cache, NativeCaching {
       Supplier<@Nullable String> prefixTag,
       @Nullable RedisCacheSettings ttlFunction,
       boolean transactionAware,
-      OutboxRecorder outbox) {}
+      Supplier<OutboxRecorder> outbox) {}
 
   SpringCache(
       String name,
@@ -126,7 +127,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @SuppressWarnings("unchecked") // the caller knows what its loader returns
   public <T> @Nullable T get(Object key, Callable<T> valueLoader) {
     OutboxDeliveries.await();
-    if (!mayStore()) {
+    if (!mayStore() && !(outbox().checksValues() && reads.mayBeChecked(cache.configuration()))) {
       ValueWrapper found = get(key);
       if (found != null) {
         return (T) found.get();
@@ -190,7 +191,17 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private CacheLoad newLoad(Object key) {
-    return new CacheLoad(types, value -> timeToLive(key, value));
+    return new CacheLoad(
+        types,
+        value -> timeToLive(key, value),
+        () ->
+            outbox().checksValues() && CacheTransaction.isActive()
+                ? outbox().checkOfLoad(cache.name(), cache, bind(key))
+                : null);
+  }
+
+  private OutboxRecorder outbox() {
+    return policy.outbox.get();
   }
 
   /** Returns the computed TTL of an entry, or null if the cache's TTL applies. */
@@ -204,8 +215,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private @Nullable Object result(CacheLoad load, @Nullable Object answer) {
-    Object original = load.originalOf(answer);
-    return original != null ? original : isolated(answer);
+    return load.resultOf(answer, this::isolated);
   }
 
   /** Copies what other callers may get too: the result of a load, or a near cache entry. */
@@ -415,8 +425,9 @@ public final class SpringCache implements Cache, NativeCaching {
     Object plain = withoutNullMarker(value);
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
-      policy.outbox.record(rows -> rows.invalidate(cache, bound));
+      outbox().record(rows -> rows.invalidate(cache, bound));
     }
+    ValueCheck check = outbox().checkOfPut(cache.name(), cache, bound);
     if (defers()) {
       CacheTransaction.begin()
           .afterCommit(
@@ -424,24 +435,32 @@ public final class SpringCache implements Cache, NativeCaching {
               identity(bound),
               () -> {
                 try {
-                  store(bound, plain, ttl);
+                  store(bound, plain, ttl, check);
                 } catch (RuntimeException e) {
                   errors.get().handleCachePutError(e, this, key, value);
                 }
               });
     } else {
-      store(bound, plain, ttl);
+      store(bound, plain, ttl, check);
     }
   }
 
-  private void store(Object bound, @Nullable Object value, @Nullable Duration ttl) {
+  private void store(
+      Object bound, @Nullable Object value, @Nullable Duration ttl, @Nullable ValueCheck check) {
     OutboxDeliveries.await();
     Object copy = value == null ? null : types.snapshot(value);
-    if (value != null && copy == null) {
+    if ((value != null && copy == null) || (check != null && !check.beforePut().join())) {
       // The previous value must not outlive the put.
       cache.invalidate(bound);
     } else {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
+      if (check != null) {
+        // A put that fails invalidates the key by itself.
+        check.afterPut(
+            () -> {
+              var unused = cache.invalidateAsync(bound);
+            });
+      }
     }
   }
 
@@ -453,7 +472,7 @@ public final class SpringCache implements Cache, NativeCaching {
     if (value != null) {
       types.expect(value.getClass());
     }
-    CacheLoad load = newLoad(key);
+    CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> null);
     Object found =
         cache.get(
             bind(key),
@@ -568,17 +587,18 @@ public final class SpringCache implements Cache, NativeCaching {
    * Adds a key's eviction, or a clear, to the outbox. Returns whether that is all there is to do.
    */
   private boolean onlyRecords(@Nullable Object key) {
-    policy.outbox.record(
-        rows -> {
-          String tag = policy.prefixTag.get();
-          if (key != null) {
-            rows.invalidate(cache, bind(key));
-          } else if (tag != null) {
-            rows.invalidateTag(cache, tag);
-          } else {
-            rows.clear(cache);
-          }
-        });
+    outbox()
+        .record(
+            rows -> {
+              String tag = policy.prefixTag.get();
+              if (key != null) {
+                rows.invalidate(cache, bind(key));
+              } else if (tag != null) {
+                rows.invalidateTag(cache, tag);
+              } else {
+                rows.clear(cache);
+              }
+            });
     return WriteIntent.current() == WriteIntent.RECORD;
   }
 

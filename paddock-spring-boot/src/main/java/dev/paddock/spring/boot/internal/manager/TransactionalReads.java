@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
+import dev.paddock.CacheConfiguration;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -74,6 +75,18 @@ final class TransactionalReads {
       return true;
     }
     return TransactionSynchronizationManager.isCurrentTransactionReadOnly() && readsCommitted();
+  }
+
+  /**
+   * Whether only the age of this thread's snapshot keeps a load from being stored, and the load
+   * runs on this thread, where the outbox can check that age.
+   */
+  boolean mayBeChecked(CacheConfiguration<?, ?> configuration) {
+    CacheTransaction changes = CacheTransaction.current();
+    return CacheTransaction.isActive()
+        && TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+        && (changes == null || !changes.hasTouchedAnything())
+        && !NativeEntry.loadsElsewhere(configuration);
   }
 
   private static boolean readsCommitted() {

@@ -4,66 +4,85 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import dev.paddock.jdbc.Outbox;
+import dev.paddock.Cache;
+import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.ValueCheck;
+import dev.paddock.spring.boot.internal.WriteIntent;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Inserts outbox rows on the connection that Spring has bound to the caller's transaction. */
+/**
+ * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
+ * knows how old the caller's values may be.
+ */
 final class JdbcRecorder implements OutboxRecorder {
+
   private static final Log log = Logs.of(JdbcRecorder.class);
+  private static final int MAX_WARNINGS = 100;
 
-  private final Outbox outbox;
-  private final DataSource dataSource;
-  private final AtomicBoolean warned = new AtomicBoolean();
+  private final Relays relays;
+  private final List<DataSource> sources;
+  private final Changes changes;
+  private final long startNanos = System.nanoTime();
 
-  JdbcRecorder(Outbox outbox, DataSource dataSource) {
-    this.outbox = outbox;
-    this.dataSource = dataSource;
+  /** The names of the transactions that all recorders of the application have reported. */
+  private final Set<String> warned;
+
+  JdbcRecorder(Relays relays, List<DataSource> sources, Changes changes, Set<String> warned) {
+    this.relays = relays;
+    this.sources = sources;
+    this.changes = changes;
+    this.warned = warned;
   }
 
   @Override
   public void record(Row row) {
-    DataSource source = bound(dataSource);
-    OutboxRows rows =
-        OutboxRows.owning(
-            source == null ? null : TransactionSynchronizationManager.getResource(source));
-    if (rows == null) {
+    if (relays.isClosed()) {
       return;
     }
-    try {
-      // Spring releases a bound connection when the transaction ends.
-      Connection connection = source == null ? null : DataSourceUtils.getConnection(source);
-      if (connection != null && !connection.getAutoCommit()) {
-        rows.insert(outbox, connection, row);
-      } else if (!warned.getAndSet(true)) {
+    boolean covered = false;
+    for (DataSource source :
+        sources.stream().map(JdbcRecorder::bound).filter(Objects::nonNull).distinct().toList()) {
+      OutboxRows rows = OutboxRows.owning(TransactionSynchronizationManager.getResource(source));
+      covered |= rows == null || insert(rows, source, row);
+    }
+    if (!covered && OutboxRows.current() != null) {
+      String name =
+          Objects.toString(
+              TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
+      if (warned.size() < MAX_WARNINGS && warned.add(name)) {
         log.warn(
-            "The outbox does not cover transaction "
-                + TransactionSynchronizationManager.getCurrentTransactionName()
-                + ", which does not use its DataSource. See paddock.outbox.data-source.");
+            "The outbox has no row for transaction "
+                + name
+                + ", because Spring has bound no connection of the outbox's DataSource to it. That"
+                + " happens under JTA, and on a database that paddock.outbox.other-data-sources"
+                + " does not list. Its cache changes do not survive a crash.");
       }
-    } catch (SQLException e) {
-      throw rows.fail(e);
     }
   }
 
-  /** Rows follow the caller's route, but the relay has no caller. */
-  static void warnIfRouting(@Nullable DataSource source) {
-    if (source instanceof DelegatingDataSource proxy) {
-      warnIfRouting(proxy.getTargetDataSource());
-    } else if (source instanceof AbstractRoutingDataSource) {
-      log.warn(
-          "The outbox uses a routing DataSource, and its relay reaches only the default target."
-              + " Rows written to other targets are neither redelivered nor deleted.");
+  private boolean insert(OutboxRows rows, DataSource source, Row row) {
+    try {
+      // Spring releases a bound connection when the transaction ends.
+      Connection connection = DataSourceUtils.getConnection(source);
+      if (connection.getAutoCommit()) {
+        return false;
+      }
+      rows.insert(relays, source, connection, row);
+      return true;
+    } catch (SQLException e) {
+      throw rows.fail(e);
     }
   }
 
@@ -72,5 +91,37 @@ final class JdbcRecorder implements OutboxRecorder {
       return source;
     }
     return source instanceof DelegatingDataSource proxy ? bound(proxy.getTargetDataSource()) : null;
+  }
+
+  @Override
+  public boolean checksValues() {
+    return changes.isAvailable() && !relays.isClosed();
+  }
+
+  @Override
+  public @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
+    Long began = checksValues() ? TransactionStart.earliest(startNanos) : null;
+    return began == null ? null : changes.check(name, engine, key, began, ChangeLog.NOBODY, true);
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // The replacement of getId needs Java 19.
+  public @Nullable ValueCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
+    if (!checksValues()) {
+      return null;
+    }
+    WriteIntent intent = WriteIntent.current();
+    OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.putting();
+    Long began = TransactionStart.earliest(startNanos);
+    if (call != null && (began == null || call.startNanos - began < 0)) {
+      began = call.startNanos;
+    }
+    // A put follows its own commits, but a loaded value may precede them.
+    long writer =
+        intent == WriteIntent.FILL
+            ? ChangeLog.NOBODY
+            : (call == null ? Thread.currentThread() : call.thread).getId();
+    return changes.check(
+        name, engine, key, began == null ? System.nanoTime() : began, writer, began != null);
   }
 }

@@ -40,6 +40,7 @@ import org.springframework.util.ObjectUtils;
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable OutboxCall> UPDATING = new ThreadLocal<>();
   private static final Set<Method> WARNED =
       Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
   private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
@@ -54,10 +55,16 @@ final class OutboxCall {
         }
 
         @Override
-        public void update(Cache cache, Object key, Runnable put) {
+        public void update(CachedCall call, Cache cache, Object key, Runnable put) {
           OutboxRows rows = OutboxRows.current();
           int before = rows == null ? 0 : rows.count();
-          put.run();
+          OutboxCall outer = UPDATING.get();
+          UPDATING.set((OutboxCall) call.observation());
+          try {
+            put.run();
+          } finally {
+            UPDATING.set(outer);
+          }
           if (rows != null && rows.count() == before) {
             // A transaction-aware cache has deferred the put.
             record(cache, key);
@@ -65,6 +72,8 @@ final class OutboxCall {
         }
       };
 
+  final long startNanos = System.nanoTime();
+  final Thread thread = Thread.currentThread();
   private final CachedCall call;
   private final @Nullable OutboxCall outer = CURRENT.get();
 
@@ -85,6 +94,7 @@ final class OutboxCall {
     OutboxRows.awaitDeliveriesIfReleased();
     OutboxCall frame = new OutboxCall(call);
     CURRENT.set(frame);
+    call.observation(frame);
     try {
       Object returned = execution.invoke();
       frame.finish();
@@ -94,6 +104,12 @@ final class OutboxCall {
       OutboxDeliveries.start(frame.postponed);
       OutboxRows.awaitDeliveriesIfReleased();
     }
+  }
+
+  /** The call whose result this thread is putting. An asynchronous one has returned by then. */
+  static @Nullable OutboxCall putting() {
+    OutboxCall updating = UPDATING.get();
+    return updating != null ? updating : CURRENT.get();
   }
 
   private void finish() {
@@ -108,6 +124,26 @@ final class OutboxCall {
               + ClassUtils.getQualifiedMethodName(call.method())
               + ", because a transaction commits before its cache key is known. Make the method @Transactional, or use a key without #result.");
     }
+    if (!sawCommit
+        && changesCoveredCache()
+        && OutboxRows.current() == null
+        && WARNED.add(call.method())) {
+      log.warn(
+          "The outbox has no row for a call of "
+              + ClassUtils.getQualifiedMethodName(call.method())
+              + ", so its cache changes do not survive a crash. It ran outside a read-write transaction, and none of a transaction manager bean committed inside it.");
+    }
+  }
+
+  private boolean changesCoveredCache() {
+    for (Operation operation : call.operations()) {
+      if (!operation.isCacheable()
+          && !WARNED.contains(call.method())
+          && operation.caches().stream().anyMatch(OutboxCall::isCovered)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean isBlocking() {
@@ -208,12 +244,7 @@ final class OutboxCall {
    * Records a key's eviction, or a clear, through the cache's decorators, which may change keys.
    */
   static void record(Cache cache, @Nullable Object key) {
-    Object backend = Protection.nativeCache(cache);
-    if (backend instanceof dev.paddock.Cache
-        || AdoptedWriter.isAdopted(backend)
-        || new CacheGraph(cache)
-            .all(Object.class)
-            .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isAdopted(node))) {
+    if (isCovered(cache)) {
       try {
         WriteIntent.RECORD.run(key == null ? cache::invalidate : () -> cache.evictIfPresent(key));
       } catch (RuntimeException e) {
@@ -228,5 +259,14 @@ final class OutboxCall {
         }
       }
     }
+  }
+
+  private static boolean isCovered(Cache cache) {
+    Object backend = Protection.nativeCache(cache);
+    return backend instanceof dev.paddock.Cache
+        || AdoptedWriter.isAdopted(backend)
+        || new CacheGraph(cache)
+            .all(Object.class)
+            .anyMatch(node -> node instanceof SpringCache || AdoptedWriter.isAdopted(node));
   }
 }

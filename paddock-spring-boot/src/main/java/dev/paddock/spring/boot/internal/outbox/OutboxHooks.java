@@ -82,8 +82,11 @@ public final class OutboxHooks implements BeanPostProcessor {
     /** Registers the rows now, so that they learn of the commit before any other callback. */
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
-      OutboxRows rows =
-          failure == null && transaction.isNewTransaction() ? OutboxRows.current() : null;
+      if (failure != null || !transaction.isNewTransaction()) {
+        return;
+      }
+      TransactionStart.note();
+      OutboxRows rows = OutboxRows.current();
       if (rows != null) {
         rows.deferInserts();
       }

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
@@ -16,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -27,9 +27,9 @@ final class OutboxRows implements TransactionSynchronization {
   /** The innermost transaction that this thread has suspended. */
   private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
 
-  private final Map<Outbox, OutboxTransaction> transactions = new LinkedHashMap<>();
+  private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
   private final List<Postponed> postponed = new ArrayList<>();
-  private Map<Outbox, OutboxTransaction> target = transactions;
+  private Map<Destination, OutboxTransaction> target = transactions;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   private @Nullable OutboxRows outer;
   private List<Object> resourcesAtSuspension = List.of();
@@ -43,7 +43,9 @@ final class OutboxRows implements TransactionSynchronization {
   private boolean committed;
 
   private record Postponed(
-      Map<Outbox, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
+      Map<Destination, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
+
+  private record Destination(Relays relays, DataSource source) {}
 
   private OutboxRows() {}
 
@@ -81,9 +83,14 @@ final class OutboxRows implements TransactionSynchronization {
     return readOnly || committed ? null : this;
   }
 
-  void insert(Outbox outbox, Connection connection, OutboxRecorder.Row row) throws SQLException {
-    OutboxTransaction transaction =
-        target.computeIfAbsent(outbox, unused -> outbox.on(connection).deferInserts());
+  void insert(Relays relays, DataSource source, Connection connection, OutboxRecorder.Row row)
+      throws SQLException {
+    Destination destination = new Destination(relays, source);
+    OutboxTransaction transaction = target.get(destination);
+    if (transaction == null) {
+      transaction = relays.outboxOf(connection).on(connection).deferInserts();
+      target.put(destination, transaction);
+    }
     row.insert(transaction);
     if (!deferring || !locksGaps(connection)) {
       transaction.flush();

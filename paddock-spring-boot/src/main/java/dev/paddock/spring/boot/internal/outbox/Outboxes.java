@@ -22,15 +22,18 @@ import dev.paddock.spring.boot.internal.adopt.AdoptedOutbox;
 import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
 import dev.paddock.spring.boot.internal.adopt.CacheGraph;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.connection.SpareRoute;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.manager.ManagedCaches;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
@@ -56,9 +59,13 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
   private final Protection protection;
   private final OutboxSettings settings;
   private final String application;
-  private final DataSource dataSource;
+  private final Relays.Tables tables;
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> open = new ConcurrentHashMap<>();
+  private final Map<String, Relays> groups = new ConcurrentHashMap<>();
+  private final List<SpareDelivery> spares = new CopyOnWriteArrayList<>();
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
 
   public Outboxes(
       ConfigurableListableBeanFactory beans,
@@ -69,7 +76,31 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
     this.protection = protection;
     this.settings = settings;
     this.application = Objects.requireNonNullElse(settings.getName(), applicationName);
-    this.dataSource = dataSource(beans, settings.getDataSource());
+    Map<String, DataSource> sources = new LinkedHashMap<>();
+    sources.put(
+        Objects.requireNonNullElse(settings.getDataSource(), "(default)"),
+        dataSource(beans, settings.getDataSource()));
+    for (String name : settings.getOtherDataSources()) {
+      if (!beans.containsBean(name) || !(beans.getBean(name) instanceof DataSource other)) {
+        throw new InvalidPropertyException(
+            "paddock.outbox.other-data-sources",
+            name,
+            new IllegalArgumentException("there is no DataSource bean of that name"));
+      }
+      sources.put(name, other);
+    }
+    if (settings.getTable() != null && !settings.getTable().matches("[\\w$.]+")) {
+      // The name is part of the statements that look for the table.
+      throw new InvalidPropertyException(
+          "paddock.outbox.table",
+          settings.getTable(),
+          new IllegalArgumentException("it may have only letters, digits, _, $ and dots"));
+    }
+    this.tables =
+        new Relays.Tables(
+            sources,
+            settings.getSchemas(),
+            Objects.requireNonNullElse(settings.getTable(), "paddock_outbox"));
     this.listeners = beans.getBeanProvider(PaddockListener.class).orderedStream().toList();
   }
 
@@ -93,7 +124,7 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
         "org.springframework.jdbc.datasource.DataSourceUtils", Outboxes.class.getClassLoader())) {
       throw invalid("the outbox needs spring-jdbc on the class path");
     }
-    JdbcRecorder.warnIfRouting(found);
+
     return found;
   }
 
@@ -113,7 +144,7 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
               beans.registerDependentBean(name, BEAN_NAME);
               protection.adoption().adopt(manager);
             });
-    ownManagers().forEach(own -> own.recordIn(open(application, own.paddock(), builder -> {})));
+    ownManagers().forEach(own -> own.recordIn(open(application, own.paddock(), null, null)));
     protection.adoption().forEveryStore(this::open);
     Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
     for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
@@ -139,11 +170,11 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
 
   private void open(AdoptedStore store) {
     AdoptedOutbox rows = store.outbox();
-    rows.recordIn(
-        open(
-            application + ":" + nameOf(store.factory()),
-            store.paddock(),
-            builder -> builder.customHandler((cache, payload) -> rows.deliver(payload))));
+    SpareDelivery spare = SpareRoute.exists(store.factory()) ? new SpareDelivery(store) : null;
+    if (spare != null) {
+      spares.add(spare);
+    }
+    rows.recordIn(open(application + ":" + nameOf(store.factory()), store.paddock(), rows, spare));
     if (rows.hasCustomWriters()) {
       log.warn(
           "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
@@ -166,30 +197,50 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
         : "redis";
   }
 
-  private OutboxRecorder open(String name, Paddock paddock, Consumer<Outbox.Builder> customizer) {
-    if (open.containsKey(name)) {
+  private OutboxRecorder open(
+      String name,
+      Paddock paddock,
+      @Nullable AdoptedOutbox adopted,
+      @Nullable SpareDelivery spare) {
+    if (groups.containsKey(name)) {
       throw invalid(
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
-    Outbox outbox;
+    Changes changes = new Changes(paddock, adopted != null);
+    UsualDelivery route = new UsualDelivery(changes, adopted, spare);
+    Relays relays =
+        new Relays(
+            name,
+            tables,
+            changes.invalidator().environment(),
+            (source, table, label) ->
+                register(
+                    label == null ? name : name + "@" + label,
+                    build(Outbox.newBuilder(name, source, paddock).customHandler(route), table)));
     try {
-      Outbox.Builder builder = Outbox.newBuilder(name, dataSource, paddock);
-      CacheOptions.set("outbox.table", settings.getTable(), builder::table);
-      CacheOptions.set("outbox.retention", settings.getRetention(), builder::retention);
-      CacheOptions.set("outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
-      customizer.accept(builder);
-      outbox = builder.build();
+      relays.start();
     } catch (IllegalArgumentException | IllegalStateException e) {
       throw new InvalidPropertyException("paddock.outbox", e);
     }
+    groups.put(name, relays);
+    changes.prepare();
+    return new JdbcRecorder(relays, List.copyOf(tables.sources().values()), changes, warned);
+  }
+
+  private Outbox build(Outbox.Builder builder, String table) {
+    CacheOptions.set("outbox.table", table, builder::table);
+    CacheOptions.set("outbox.retention", settings.getRetention(), builder::retention);
+    CacheOptions.set("outbox.poll-interval", settings.getPollInterval(), builder::pollInterval);
+    return builder.build();
+  }
+
+  private Outbox register(String name, Outbox outbox) {
     open.put(name, outbox);
+    if (closed) {
+      outbox.close();
+    }
     SpringMeters.monitor(listeners, name, outbox);
-    OutboxRecorder recorder = new JdbcRecorder(outbox, dataSource);
-    return row -> {
-      if (open.containsKey(name)) {
-        recorder.record(row);
-      }
-    };
+    return outbox;
   }
 
   public static Map<String, OutboxState> states(ConfigurableListableBeanFactory beans) {
@@ -201,8 +252,11 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
 
   @Override
   public void destroy() {
+    closed = true;
+    groups.values().forEach(Relays::close);
     List<Outbox> all = List.copyOf(open.values());
     open.clear();
     all.forEach(Outbox::close);
+    spares.forEach(SpareDelivery::close);
   }
 }

@@ -1,0 +1,96 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.RedisException;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.codec.ByteArrayCodec;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.RedisConnectionFailureException;
+import org.springframework.data.redis.connection.RedisClusterConnection;
+import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisSentinelConnection;
+import org.springframework.data.redis.connection.lettuce.LettuceConnection;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+/** The connection of a {@link SpareRoute}, which all its commands share. */
+final class SpareConnection implements RedisConnectionFactory {
+
+  private final LettuceConnectionFactory factory;
+  private final ReentrantLock connecting = new ReentrantLock();
+  private volatile @Nullable StatefulRedisConnection<byte[], byte[]> shared;
+  private volatile boolean closed;
+
+  SpareConnection(Object lettuceFactory) {
+    this.factory = (LettuceConnectionFactory) lettuceFactory;
+  }
+
+  /** Whether the address of the factory's client leads to the one primary. */
+  static boolean reachesPrimary(Object lettuceFactory) {
+    LettuceConnectionFactory factory = (LettuceConnectionFactory) lettuceFactory;
+    return !factory.isClusterAware()
+        && !(SpringInternals.configuration(factory)
+            instanceof RedisConfiguration.StaticMasterReplicaConfiguration)
+        && (factory.isRedisSentinelAware()
+            || factory.getClientConfiguration().getReadFrom().isEmpty());
+  }
+
+  @Override
+  public RedisConnection getConnection() {
+    RedisClient client = (RedisClient) factory.getRequiredNativeClient();
+    connecting.lock();
+    try {
+      if (shared == null && !closed) {
+        shared = client.connect(ByteArrayCodec.INSTANCE);
+      }
+    } catch (RedisException e) {
+      throw new RedisConnectionFailureException("Unable to connect to Redis", e);
+    } finally {
+      connecting.unlock();
+    }
+    StatefulRedisConnection<byte[], byte[]> open = shared;
+    if (closed || open == null) {
+      close();
+      throw new RedisConnectionFailureException("The spare connection is closed");
+    }
+    return new LettuceConnection(open, factory.getTimeout(), client);
+  }
+
+  /** Does not wait. A connection that is still being opened is closed afterwards. */
+  void close() {
+    closed = true;
+    StatefulRedisConnection<byte[], byte[]> open = shared;
+    shared = null;
+    if (open != null) {
+      var unused = open.closeAsync();
+    }
+  }
+
+  @Override
+  public boolean getConvertPipelineAndTxResults() {
+    return false;
+  }
+
+  @Override
+  public RedisClusterConnection getClusterConnection() {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public RedisSentinelConnection getSentinelConnection() {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public @Nullable DataAccessException translateExceptionIfPossible(RuntimeException e) {
+    return factory.translateExceptionIfPossible(e);
+  }
+}

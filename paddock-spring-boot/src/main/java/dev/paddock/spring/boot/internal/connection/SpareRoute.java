@@ -1,0 +1,47 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/**
+ * A new connection from the application's Lettuce client, for when its shared one is stuck with a
+ * frozen server or is waiting to reconnect. Jedis and Redisson open new connections by themselves.
+ */
+public final class SpareRoute implements AutoCloseable {
+
+  private final SpareConnection connection;
+  private final FactoryRoute route;
+
+  private SpareRoute(SpareConnection connection) {
+    this.connection = connection;
+    this.route = new FactoryRoute(connection);
+  }
+
+  /** Returns a route that connects with its first command, or null if the factory has none. */
+  public static @Nullable SpareRoute of(RedisConnectionFactory factory) {
+    return exists(factory)
+        ? new SpareRoute(new SpareConnection(SpringInternals.unproxied(factory)))
+        : null;
+  }
+
+  public static boolean exists(RedisConnectionFactory factory) {
+    return FactoryStores.isLettuce(factory)
+        && FactoryStores.isStandard(factory)
+        && SpareConnection.reachesPrimary(SpringInternals.unproxied(factory));
+  }
+
+  public FactoryRoute route() {
+    return route;
+  }
+
+  @Override
+  public void close() {
+    route.close();
+    connection.close();
+  }
+}

@@ -1,0 +1,103 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.paddock.Cache;
+import dev.paddock.Paddock;
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import dev.paddock.spring.boot.internal.ValueCheck;
+import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOutbox;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One engine's view of the change log: deliveries are recorded in it, and values are checked. */
+final class Changes {
+
+  private static final Duration START_WAIT = Duration.ofSeconds(2);
+
+  private final Invalidator invalidator;
+  private final ChangeLog log;
+
+  /** Adopted caches may share keys, so their keys are compared without the cache's own space. */
+  private final boolean adopted;
+
+  Changes(Paddock paddock, boolean adopted) {
+    this.invalidator = paddock.invalidator();
+    this.log = ChangeLog.open(paddock);
+    this.adopted = adopted;
+  }
+
+  Invalidator invalidator() {
+    return invalidator;
+  }
+
+  /** Creates the log and learns whether Redis permits it, before the first value depends on it. */
+  void prepare() {
+    Workers.awaitQuietly(log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY), START_WAIT);
+  }
+
+  boolean isAvailable() {
+    return log.isAvailable();
+  }
+
+  /** A tag stands for its whole cache. */
+  CompletableFuture<?> record(Invalidation invalidation, byte @Nullable [] custom, long writer) {
+    if (custom == null) {
+      boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
+      return log.record(oneKey ? ofKey(invalidation) : ofCache(invalidation.cache()), writer);
+    }
+    AdoptedOutbox.Row row = AdoptedOutbox.Row.of(custom);
+    return log.record(
+        row.range().isPattern() ? ofCache(row.cache()) : subject('K', row.range().bytes()), writer);
+  }
+
+  /**
+   * Returns the check of a value.
+   *
+   * @param sinceNanos the {@link System#nanoTime} before which nothing of the value was read
+   * @param writer the thread whose own commits do not outdate it
+   */
+  ValueCheck check(
+      String name,
+      Cache<Object, ?> engine,
+      Object key,
+      long sinceNanos,
+      long writer,
+      boolean aged) {
+    List<byte[]> subjects = List.of(ofKey(invalidator.ofKey(engine, key)), ofCache(name));
+    long since = invalidator.environment().nanoTime() - (System.nanoTime() - sinceNanos);
+    return new ValueCheck() {
+      @Override
+      public CompletableFuture<Boolean> isCurrent() {
+        return log.isUnchanged(subjects, since, writer);
+      }
+
+      @Override
+      public boolean isAged() {
+        return aged;
+      }
+    };
+  }
+
+  private byte[] ofKey(Invalidation key) {
+    return subject('K', adopted ? key.subject() : key.target().bytes());
+  }
+
+  private static byte[] ofCache(String name) {
+    return subject('C', name.getBytes(UTF_8));
+  }
+
+  private static byte[] subject(char kind, byte[] name) {
+    return ByteBuffer.allocate(1 + name.length).put((byte) kind).put(name).array();
+  }
+}

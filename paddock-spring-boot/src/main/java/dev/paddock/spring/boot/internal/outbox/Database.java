@@ -1,0 +1,146 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+
+/**
+ * One database, as a {@code DataSource} without routing reaches it. MySQL's databases count as
+ * schemas here.
+ *
+ * @param label names it in warnings and meters, where a URL could reveal a password
+ * @param home the schema in which its connections start
+ * @param schemas those that have a table of the outbox's name; none if the name includes a schema
+ */
+record Database(String label, DataSource source, String url, String home, Set<String> schemas) {
+
+  /** Returns the targets of routing data sources, and the others themselves, by label. */
+  static Map<String, DataSource> targets(Map<String, DataSource> sources) {
+    Map<String, DataSource> targets = new LinkedHashMap<>();
+    sources.forEach((label, source) -> collect(label, source, targets));
+    return targets;
+  }
+
+  private static void collect(String label, DataSource source, Map<String, DataSource> targets) {
+    DataSource inner = source;
+    while (inner instanceof DelegatingDataSource proxy) {
+      inner = proxy.getTargetDataSource();
+    }
+    int before = targets.size();
+    if (inner instanceof AbstractRoutingDataSource routing) {
+      DataSource standard = routing.getResolvedDefaultDataSource();
+      if (standard != null) {
+        collect(label, standard, targets);
+      }
+      try {
+        routing
+            .getResolvedDataSources()
+            .forEach((key, target) -> collect(label + "." + key, target, targets));
+      } catch (IllegalStateException notResolved) {
+        // A subclass that finds its targets itself.
+      }
+    }
+    if (targets.size() == before && !targets.containsValue(source)) {
+      targets.put(label, source);
+    }
+  }
+
+  static Database inspect(String label, DataSource source, String table) throws SQLException {
+    try (Connection connection = source.getConnection()) {
+      Set<String> schemas = new TreeSet<>();
+      try (PreparedStatement query =
+          connection.prepareStatement(
+              "SELECT table_schema FROM information_schema.tables WHERE table_name IN (?, ?, ?)")) {
+        query.setString(1, table);
+        query.setString(2, table.toLowerCase(Locale.ROOT));
+        query.setString(3, table.toUpperCase(Locale.ROOT));
+        try (ResultSet rows = query.executeQuery()) {
+          while (rows.next()) {
+            schemas.add(rows.getString(1));
+          }
+        }
+        String home = schemaOf(connection);
+        if (schemas.size() == 1 && !schemas.contains(home) && resolves(connection, table)) {
+          home = schemas.iterator().next();
+        }
+        return new Database(label, source, urlOf(connection), home, schemas);
+      } finally {
+        end(connection);
+      }
+    }
+  }
+
+  /** PostgreSQL finds a table in any schema of the search path. */
+  private static boolean resolves(Connection connection, String table) {
+    try (PreparedStatement query =
+        connection.prepareStatement("SELECT 1 FROM " + table + " WHERE 1 = 0")) {
+      return query.execute();
+    } catch (SQLException missing) {
+      return false;
+    }
+  }
+
+  static String urlOf(Connection connection) throws SQLException {
+    String url = String.valueOf(connection.getMetaData().getURL());
+    int settings = url.indexOf('?');
+    return settings < 0 ? url : url.substring(0, settings);
+  }
+
+  /** Costs a round trip on PostgreSQL. */
+  static String schemaOf(Connection connection) throws SQLException {
+    String schema = connection.getSchema();
+    return String.valueOf(schema != null ? schema : connection.getCatalog());
+  }
+
+  /** Returns the schema with the table that a connection to this database writes to. */
+  String tableSchemaOf(Connection connection) throws SQLException {
+    String schema = schemaOf(connection);
+
+    return schemas.contains(schema) ? schema : home;
+  }
+
+  /** Whether the table is there and can be changed, which it cannot on a replica. */
+  boolean canWrite(String table) throws SQLException {
+    return succeeds("UPDATE " + table + " SET state = state WHERE 1 = 0", null);
+  }
+
+  boolean hasRows(String table, String outbox) throws SQLException {
+    return succeeds("SELECT 1 FROM " + table + " WHERE outbox_name = ? LIMIT 1", outbox);
+  }
+
+  /** Throws only if there is no connection. */
+  private boolean succeeds(String sql, @Nullable String parameter) throws SQLException {
+    try (Connection connection = source.getConnection()) {
+      try (PreparedStatement statement = connection.prepareStatement(sql)) {
+        if (parameter != null) {
+          statement.setString(1, parameter);
+        }
+        return !statement.execute() || statement.getResultSet().next();
+      } catch (SQLException refused) {
+        return false;
+      } finally {
+        end(connection);
+      }
+    }
+  }
+
+  private static void end(Connection connection) throws SQLException {
+    if (!connection.getAutoCommit()) {
+      connection.rollback();
+    }
+  }
+}

@@ -1,0 +1,281 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.jdbc.Outbox;
+import dev.paddock.spi.Environment;
+import dev.paddock.spring.boot.internal.Logs;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outboxes of one name: one for each database, and for each schema that is listed or that this
+ * process writes to. Other schemas are only reported, because their rows may be those of another
+ * installation with its own Redis.
+ */
+final class Relays {
+
+  private static final Log log = Logs.of(Relays.class);
+  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final int MAX_TABLES = 1_000;
+
+  /** Builds the outbox of one table. The label is null for the first. */
+  interface Opener {
+    Outbox open(DataSource source, String table, @Nullable String label);
+  }
+
+  /**
+   * Where the rows are.
+   *
+   * @param sources the data sources of the application, by bean name
+   */
+  record Tables(Map<String, DataSource> sources, List<String> schemas, String table) {}
+
+  private record Location(String url, String schema) {}
+
+  private final String name;
+  private final Tables tables;
+  private final Environment env;
+  private final Opener opener;
+
+  /** Held while searching and opening, which a transaction must never wait for. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
+  private final Set<List<Object>> unwritable = ConcurrentHashMap.newKeySet();
+  private final Set<Location> requested = ConcurrentHashMap.newKeySet();
+  private final Set<Object> reported = ConcurrentHashMap.newKeySet();
+  private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
+  private volatile @Nullable Outbox first;
+
+  /** One that inserts by the plain name of the table, if there is any. */
+  private volatile @Nullable Outbox plain;
+
+  private volatile boolean closed;
+  private volatile Environment.Timer timer = () -> {};
+
+  Relays(String name, Tables tables, Environment env, Opener opener) {
+    this.name = name;
+    this.tables = tables;
+    this.env = env;
+    this.opener = opener;
+  }
+
+  /** Throws if no table at all can be relayed. */
+  void start() {
+    Map<String, DataSource> targets = Database.targets(tables.sources);
+    if (targets.size() == 1 && tables.schemas.isEmpty()) {
+      first = opener.open(targets.values().iterator().next(), tables.table, null);
+      plain = first;
+    }
+    search();
+    if (first == null) {
+      // This explains what is missing.
+      first = opener.open(targets.values().iterator().next(), tables.table, null);
+    }
+    searchLater();
+  }
+
+  /** Returns the outbox whose relay sees the rows of a connection, or else any. Never blocks. */
+  Outbox outboxOf(Connection connection) throws SQLException {
+    String url = Database.urlOf(connection);
+    List<Database> known =
+        databases.values().stream().filter(each -> each.url().equals(url)).toList();
+    String schema = known.isEmpty() ? "" : known.get(0).home();
+    if (known.size() > 1
+        || (known.size() == 1
+            && known.get(0).schemas().stream()
+                .anyMatch(each -> !each.equals(known.get(0).home())))) {
+      schema = known.get(0).tableSchemaOf(connection);
+    }
+    Location location = new Location(url, schema);
+    Outbox outbox = outboxes.get(location);
+    if (outbox != null) {
+      return outbox;
+    }
+    if (requested.size() < 2 * MAX_TABLES && requested.add(location)) {
+      inBackground(() -> follow(location));
+    }
+    // With the plain name, the row still goes where the connection is.
+    Outbox unqualified = plain;
+    return unqualified != null ? unqualified : requireNonNull(first);
+  }
+
+  private void follow(Location written) {
+    search();
+    if (databases.values().stream().noneMatch(each -> each.url().equals(written.url))) {
+      warnOnce(
+          written.url,
+          "has written rows through a JDBC URL that none of its data sources has. If that is"
+              + " another database, no relay redelivers or deletes them: list its DataSource bean"
+              + " in paddock.outbox.other-data-sources.");
+    }
+  }
+
+  private void searchLater() {
+    try {
+      timer =
+          env.schedule(
+              () ->
+                  inBackground(
+                      () -> {
+                        search();
+                        searchLater();
+                      }),
+              SEARCH_NANOS);
+    } catch (RejectedExecutionException engineClosed) {
+      // Its relays have stopped too.
+    }
+  }
+
+  private void inBackground(Runnable task) {
+    try {
+      if (!closed) {
+        env.executor().execute(task);
+      }
+    } catch (RejectedExecutionException engineClosed) {
+      // Its relays have stopped too.
+    }
+  }
+
+  /** Opens what is missing. Databases may be down at startup, and tenants are added at runtime. */
+  private void search() {
+    lock.lock();
+    try {
+      Map<String, DataSource> targets = Database.targets(tables.sources);
+      databases.keySet().retainAll(targets.values());
+      for (Map.Entry<String, DataSource> target : targets.entrySet()) {
+        try {
+          if (!closed) {
+            search(
+                Database.inspect(target.getKey(), target.getValue(), tables.table),
+                targets.size() == 1);
+          }
+        } catch (SQLException | RuntimeException e) {
+          if (!databases.containsKey(target.getValue())) {
+            warnOnce(
+                target.getKey(),
+                "cannot reach " + target.getKey() + " and will retry: " + e.getClass().getName());
+          }
+        }
+      }
+      for (String schema : tables.schemas) {
+        if (outboxes.keySet().stream().noneMatch(each -> each.schema.equalsIgnoreCase(schema))) {
+          warnOnce(
+              schema,
+              "finds no writable table "
+                  + tables.table
+                  + " in schema "
+                  + schema
+                  + " of paddock.outbox.schemas.");
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void search(Database database, boolean alone) throws SQLException {
+    Location home = new Location(database.url(), database.home());
+    Outbox opened = first;
+    if (alone && opened != null && outboxes.isEmpty()) {
+      outboxes.put(home, opened);
+    }
+    databases.put(database.source(), database);
+    open(database, home, tables.table, database.label());
+    for (String schema : database.schemas()) {
+      Location location = new Location(database.url(), schema);
+      if (location.equals(home) || outboxes.containsKey(location)) {
+        continue;
+      }
+      String label = database.label() + "." + schema;
+      // Names are never quoted, so no other name could reach the table.
+      String table = schema.matches("[A-Za-z_][\\w$]*") ? schema + "." + tables.table : null;
+      boolean listed = tables.schemas.stream().anyMatch(schema::equalsIgnoreCase);
+      if (table == null) {
+        if (requested.contains(location)) {
+          warnOnce(
+              location,
+              "has written rows to "
+                  + label
+                  + ", whose name needs quotes, so no relay redelivers or deletes them. Use one table for all tenants, with its schema in paddock.outbox.table.");
+        }
+      } else if (listed || requested.contains(location)) {
+        open(database, location, table, label);
+        if (!listed && outboxes.containsKey(location)) {
+          warnOnce(
+              location,
+              "has started a relay for "
+                  + label
+                  + ". After a restart its rows have none until the next write there, unless paddock.outbox.schemas lists it.");
+        }
+      } else if (!reported.contains(location)
+          && !isHome(location)
+          && database.hasRows(table, name)) {
+        warnOnce(
+            location,
+            "has rows in "
+                + label
+                + ", which this process does not relay. If they are this application's, list the schema in paddock.outbox.schemas.");
+      }
+    }
+  }
+
+  private boolean isHome(Location location) {
+    return databases.values().stream()
+        .anyMatch(each -> location.equals(new Location(each.url(), each.home())));
+  }
+
+  /** A table that cannot be written, as on a replica, is skipped until a row is written to it. */
+  private void open(Database database, Location location, String table, String label)
+      throws SQLException {
+    boolean written = requested.contains(location);
+    if (outboxes.containsKey(location)
+        || (unwritable.contains(List.of(database.source(), location)) && !written)) {
+      return;
+    }
+    if (outboxes.size() < MAX_TABLES && database.canWrite(table)) {
+      Outbox outbox = opener.open(database.source(), table, first == null ? null : label);
+      outboxes.put(location, outbox);
+      first = first == null ? outbox : first;
+      plain = plain == null && table.equals(tables.table) ? outbox : plain;
+    } else if (written) {
+      warnOnce(
+          List.of(location),
+          "has written rows to "
+              + label
+              + ", but cannot relay that table, so they are neither redelivered nor deleted.");
+    } else {
+      unwritable.add(List.of(database.source(), location));
+    }
+  }
+
+  private void warnOnce(Object subject, String text) {
+    if (reported.size() < 2 * MAX_TABLES && reported.add(subject)) {
+      log.warn("Outbox " + name + " " + text);
+    }
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  void close() {
+    closed = true;
+    timer.cancel();
+  }
+}

@@ -1,0 +1,166 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.Paddock;
+import dev.paddock.StoreException;
+import dev.paddock.jdbc.internal.DeliveryRoute;
+import dev.paddock.redis.AdoptedForm;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOutbox;
+import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import dev.paddock.spring.boot.internal.connection.SpareRoute;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.ReentrantLock;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the relay use a new connection while the application's does not answer. Other instances may
+ * be reading from Redis by then. Otherwise the relay stays on the application's connection, which
+ * is sure to reach the server that the application reads.
+ */
+final class SpareDelivery implements DeliveryRoute {
+
+  private static final Log log = Logs.of(SpareDelivery.class);
+  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration CONNECT_WAIT = Duration.ofSeconds(2);
+
+  private record Spare(SpareRoute connection, Paddock engine, Changes changes, Probe probe) {}
+
+  /** Keeps one command in progress on a route, to learn whether it answers. */
+  private static final class Probe {
+    private final FactoryTransport transport;
+    private CompletableFuture<?> reply = CompletableFuture.completedFuture(true);
+    private long sentNanos = System.nanoTime() - PATIENCE.toNanos();
+    private boolean failed;
+
+    Probe(FactoryRoute route) {
+      this.transport = new FactoryTransport(route, false);
+    }
+
+    boolean isSilent() {
+      boolean due = System.nanoTime() - sentNanos >= PATIENCE.toNanos();
+      if (!reply.isDone()) {
+        return due || failed;
+      }
+      failed = reply.isCompletedExceptionally();
+      if (due) {
+        sentNanos = System.nanoTime();
+        reply = transport.timeMicros(new byte[0]).toCompletableFuture();
+      }
+      return failed;
+    }
+  }
+
+  private final AdoptedStore store;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Probe usual;
+  private volatile @Nullable Spare spare;
+  private volatile boolean closed;
+  private long triedNanos = System.nanoTime() - PATIENCE.toNanos();
+
+  SpareDelivery(AdoptedStore store) {
+    this.store = store;
+    this.usual = new Probe(store.route());
+  }
+
+  /** Opens, replaces or closes the connection as needed. May block for a few seconds. */
+  boolean takesOver() {
+    if (lock.tryLock()) {
+      try {
+        // A custom writer uses the application's connection, so generations must come from there.
+        boolean needed = !closed && !store.outbox().hasCustomWriters() && usual.isSilent();
+        Spare open = spare;
+        if (open != null && (!needed || open.probe.isSilent())) {
+          disconnect();
+        }
+        if (needed && spare == null && System.nanoTime() - triedNanos >= PATIENCE.toNanos()) {
+          spare = connect();
+          triedNanos = System.nanoTime();
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+    if (closed) {
+      disconnect();
+    }
+    return spare != null;
+  }
+
+  private @Nullable Spare connect() {
+    SpareRoute connection = SpareRoute.of(store.factory());
+    if (connection == null) {
+      return null;
+    }
+    FactoryTransport transport = new FactoryTransport(connection.route(), false);
+    try {
+      Paddock engine =
+          Paddock.newBuilder()
+              .closeOnShutdown(false)
+              .connectTimeout(CONNECT_WAIT)
+              .store((environment, options) -> AdoptedForm.open(transport, environment, options))
+              .build();
+      log.warn(
+          "The application's Redis connection does not answer, so the outbox relay uses a new one.");
+      return new Spare(
+          connection, engine, new Changes(engine, true), new Probe(connection.route()));
+    } catch (StoreException e) {
+      // The relay reports its failed deliveries.
+      connection.close();
+      return null;
+    }
+  }
+
+  private void disconnect() {
+    Spare open = spare;
+    spare = null;
+    if (open != null) {
+      open.engine.close();
+      open.connection.close();
+    }
+  }
+
+  void close() {
+    closed = true;
+    disconnect();
+  }
+
+  private Spare spare() {
+    Spare open = spare;
+    if (open == null) {
+      throw new IllegalStateException("the spare connection has been closed");
+    }
+    return open;
+  }
+
+  @Override
+  public Invalidator invalidator() {
+    return spare().changes.invalidator();
+  }
+
+  @Override
+  public CompletionStage<?> announce(
+      Invalidation invalidation, byte @Nullable [] custom, long writer) {
+    return spare().changes.record(invalidation, custom, writer);
+  }
+
+  @Override
+  public void deliver(String cache, byte[] payload) {
+    store.outbox().deliver(AdoptedOutbox.Row.of(payload), spare().connection.route());
+  }
+
+  @Override
+  public DeliveryRoute forRelay() {
+    return this;
+  }
+}

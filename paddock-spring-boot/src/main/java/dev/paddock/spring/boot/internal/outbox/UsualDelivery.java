@@ -1,0 +1,50 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.jdbc.internal.DeliveryRoute;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.Invalidator;
+import dev.paddock.spring.boot.internal.adopt.AdoptedOutbox;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** Delivers rows through the engine of their caches. */
+final class UsualDelivery implements DeliveryRoute {
+
+  private final Changes changes;
+  private final @Nullable AdoptedOutbox adopted;
+  private final @Nullable SpareDelivery spare;
+
+  UsualDelivery(Changes changes, @Nullable AdoptedOutbox adopted, @Nullable SpareDelivery spare) {
+    this.changes = changes;
+    this.adopted = adopted;
+    this.spare = spare;
+  }
+
+  @Override
+  public Invalidator invalidator() {
+    return changes.invalidator();
+  }
+
+  @Override
+  public CompletionStage<?> announce(
+      Invalidation invalidation, byte @Nullable [] custom, long writer) {
+    return changes.record(invalidation, custom, writer);
+  }
+
+  @Override
+  public void deliver(String cache, byte[] payload) {
+    if (adopted == null) {
+      throw new IllegalStateException("this outbox has no adopted caches");
+    }
+    adopted.deliver(AdoptedOutbox.Row.of(payload));
+  }
+
+  @Override
+  public DeliveryRoute forRelay() {
+    return spare != null && spare.takesOver() ? spare : this;
+  }
+}
