@@ -2,7 +2,29 @@
 # Copyright The Paddock Authors
 # SPDX-License-Identifier: Apache-2.0
 #
-# Collects and prints the summary that ends every run of build/test.sh.
+# Prints the progress of build/test.sh, and collects and prints the summary that ends every run.
+
+show_progress() { # of Maven's output: a line for each module, and every failure in full
+  local line name failing=
+  while IFS= read -r line; do
+    line=${line//$'\e[0m'/}
+    case $line in
+      "[INFO] Building "*"["*/*"]")
+        name=${line#"[INFO] Building "}
+        printf '  %2d:%02d  [%s %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "${line##*[}" "${name%% *}"
+        failing=
+        ;;
+      # The compiler reports as warnings what then fails the build.
+      "[WARNING] "*.java:* | "[WARNING] "*.kt:* | "[ERROR]"*)
+        echo "$line"
+        failing=yes
+        ;;
+      "[INFO]"* | "[WARNING]"*) failing= ;;
+      # Stack traces and assertion messages have no prefix.
+      *) [ -z "$failing" ] || echo "$line" ;;
+    esac
+  done
+}
 
 start_summary() { # FOLDER for the collected parts
   summary=$1
@@ -60,7 +82,7 @@ list_results() { # HEADING KINDS
   printf '%s\n%s\n' "$1" "$lines"
 }
 
-print_summary() { # EXIT_STATUS: fails unless the run passed
+print_summary() { # EXIT_STATUS LOG_FILE: fails unless the run passed
   local failed skipped time
   failed=$(count_results failed)
   skipped=$(count_results aborted)
@@ -69,6 +91,7 @@ print_summary() { # EXIT_STATUS: fails unless the run passed
   cat "$summary/times" "$summary/tiers"
   list_results "Skipped:" 'skipped|aborted'
   list_results "Failed (output is in the module's target/*-reports):" failed
+  echo "Full output: $2"
   echo "$(($(count_results test) - failed - skipped)) passed, $failed failed, $skipped skipped"
   if [ "$1" = 0 ] && [ "$failed" = 0 ]; then
     echo "Finished in $time."

@@ -51,7 +51,7 @@ verify() { # TITLE MAVEN_OPTION...: one Maven run in the current folder
   fi
   # More threads than cores, because many tests mostly wait for servers.
   mvn -B -ntp -T 3 --fail-at-end ${selection[@]+"${selection[@]}"} "$@" verify 2>&1 |
-    tee "$scratch/maven.log" || status=$?
+    tee "$scratch/maven.log" | tee -a "$log" | show_progress || status=$?
   record_run "$title" "$scratch/maven.log"
   return "$status"
 }
@@ -139,7 +139,7 @@ run_full() {
 
 finish() {
   local status=$?
-  print_summary "$status" || status=1
+  print_summary "$status" "$log" || status=1
   rm -rf -- "$scratch"
   exit "$status"
 }
@@ -168,6 +168,10 @@ done
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m ${MAVEN_OPTS:-}"
 [[ "$MAVEN_OPTS ${JAVA_TOOL_OPTIONS:-}" == *+Use*GC* ]] || MAVEN_OPTS+=" -XX:+UseParallelGC"
 scratch=$(mktemp -d)
+log=$home/target/test-$tier.log
+mkdir -p "$home/target"
+: >"$log"
+echo "Maven's full output goes to $log"
 start_summary "$scratch"
 trap finish EXIT
 trap 'exit 130' INT TERM
