@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param holdsConnection whether the caller holds a database connection that its load would use
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
  * @param sharingFailed whether it has waited for results of this key that it could not use
- * @param holdsLock whether its thread holds a lock that another thread is waiting for. It is asked
- *     on any thread, and only when a load is overdue
+ * @param holdsLock whether it may hold a lock that a load is waiting for. It is asked on any
+ *     thread, and only when a load is overdue
  */
 public record Claimant(
     @Nullable Object method,

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * When the lease of one key may be taken over (I23): only by a request that names it, and not
- * before its load has run for the usual time, doubled for each earlier hedge.
+ * before its load is overdue. That time doubles for each earlier hedge.
  */
 final class HedgeRules {
   private final World world;
@@ -47,13 +47,25 @@ final class HedgeRules {
     }
   }
 
+  private long patienceMillis(boolean waiterHoldsConnection) {
+    long usual = note / 1000;
+    if (note == 0) {
+      return 0;
+    }
+    if (waiterHoldsConnection && note % 10 == 2) {
+      return usual == 0 ? 950 : usual;
+    }
+    // Less a margin for the speed of the clocks.
+    return (usual == 0 ? 5_000 : Math.max(1_000, 3 * usual)) * 95 / 100;
+  }
+
   private void granted(RedisRequest request, List<String> reply) {
     long now = world.clockwork.now();
     String bid = bid(request, 9);
     boolean steady = !world.plan.has(Kind.SERVER_STEP) && !world.plan.has(Kind.ROLLED_BACK);
     if (steady && isTakeover(request) && reply.get(3).equals(epoch) && now < endsNanos) {
       long ranMillis = (now - grantedNanos) / 1_000_000L;
-      long dueMillis = (note / 1000) << (note % 1000 / 10);
+      long dueMillis = patienceMillis(bid.charAt(15) == '3') << (note % 1000 / 10);
       if (!bid.endsWith(epoch + seq)) {
         world.violate(Invariant.I23, "a request for " + bid + " took over " + epoch + " " + seq);
       } else if (ranMillis < dueMillis) {

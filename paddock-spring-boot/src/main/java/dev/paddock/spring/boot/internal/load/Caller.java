@@ -140,7 +140,8 @@ public final class Caller {
         holdsConnection,
         System.nanoTime() - startNanos,
         false,
-        () -> ContendedLocks.areHeldBy(thread));
+        // A transaction that has written holds row locks.
+        () -> mayHaveWritten || ContendedLocks.areHeldBy(thread));
   }
 
   boolean isVetoable() {
