@@ -19,7 +19,7 @@ compare_jars() {
   local changes
   changes=$(diff <(jar_names "$1-without") <(jar_names "$1-with") | grep '^[<>]' | grep -Ev "^> ($2)-" || true)
   [ -z "$changes" ] || fail "Paddock changes the dependencies of ${1##*/}:"$'\n'"$changes"
-  grep -q paddock-spring-boot-[0-9] "$1-with" || fail "Paddock is missing from ${1##*/}"
+  grep -q 'paddock-spring-boot-[0-9]' "$1-with" || fail "Paddock is missing from ${1##*/}"
 }
 
 # class_path BOOT PROFILES FILE
@@ -78,20 +78,24 @@ compare_shops() {
   logged "$log" "$kinds" '^herd [a-zA-Z]+: loads 1, then old; with an eviction: loads 2, then new$'
 }
 
+# compare_gradle_builds BOOT: the oldest version that the starter supports.
 compare_gradle_builds() {
-  local gradle=${PADDOCK_GRADLE:-gradle} boot
+  local gradle=${PADDOCK_GRADLE:-gradle} builds=("adopt-$oldest_boot" "starter-$1") build
   if [ -z "${PADDOCK_GRADLE:-}" ] && ! command -v gradle >/dev/null; then
     echo "== Skipped: Gradle is not installed"
     return
   fi
   echo "== Gradle"
+  [ "$all_versions" = false ] || builds+=("adopt-$newest_boot" "starter-$newest_boot")
   expect '^BUILD SUCCESSFUL' "$gradle" --no-daemon --console=plain -p "$adoption" classPaths \
     -Dorg.gradle.jvmargs="${short_jvm[*]}" -Pstaging="file://$work/staging" -PpaddockVersion="$version" \
-    -Papplications="adopt:$oldest_boot,adopt:$newest_boot,starter:$1"
-  for boot in "$oldest_boot" "$newest_boot"; do
-    compare_jars "$adoption/adopt-$boot" paddock
+    -Papplications="${builds[*]}"
+  for build in "${builds[@]}"; do
+    case $build in
+      adopt-*) compare_jars "$adoption/$build" paddock ;;
+      *) compare_jars "$adoption/$build" 'paddock|jackson|jspecify' ;;
+    esac
   done
-  compare_jars "$adoption/starter-$1" 'paddock|jackson|jspecify'
   # The starter's Gradle metadata is kept by hand.
   diff <(jar_names "$adoption/starter-$1-with" | grep -Eo '^paddock[a-z2-]*-' | sort) \
     <(jar_names "$work/consumer/spring/target/class-path" | grep -Eo '^paddock[a-z2-]*-' |

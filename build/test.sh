@@ -105,6 +105,15 @@ check_lab_page() {
   }
 }
 
+check_boot_versions() {
+  [ "${module:-paddock-spring-boot-adopt}" = paddock-spring-boot-adopt ] || return 0
+  if ! command -v redis-server >/dev/null || ! command -v "${PADDOCK_ETCD:-etcd}" >/dev/null; then
+    record_skip "every version of Spring Boot" "redis-server or etcd is not installed"
+    return
+  fi
+  .ci/consumer --all-versions
+}
+
 run_quick() {
   force_compilation
   record_tier ci "failover, several JVMs or installed programs"
@@ -128,6 +137,7 @@ run_full() {
   force_compilation
   verify "Every test" -DexcludedGroups= -Dpaddock.clientVersions
   check_lab_page
+  check_boot_versions
   if [ "${module:-paddock-redis-lettuce}" = paddock-redis-lettuce ]; then
     module=paddock-redis-lettuce in_copy verify "Lettuce $newest_lettuce" \
       -Dlettuce.version="$newest_lettuce" -Dchecks=off -DexcludedGroups=full
