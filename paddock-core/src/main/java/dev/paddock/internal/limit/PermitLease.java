@@ -92,7 +92,8 @@ final class PermitLease {
     this.limit = limit;
     this.isReserve = isReserve;
     this.size = isReserve ? 1 : limit.permits();
-    this.key = StoreKey.of("pdk:limit:{" + limit.name() + "}" + (isReserve ? ":reserve" : ""));
+    // Inside the braces, because ACLs allow pdk:limit:{*}. No name contains a slash.
+    this.key = StoreKey.of("pdk:limit:{" + limit.name() + (isReserve ? "/reserve}" : "}"));
     this.id = HexFormat.of().toHexDigits(engine.env().randomLong());
     this.serial = serial;
     this.onAnswer = onAnswer;

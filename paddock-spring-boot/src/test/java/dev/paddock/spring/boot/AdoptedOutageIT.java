@@ -9,8 +9,13 @@ import static dev.paddock.spring.boot.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.springframework.data.redis.cache.RedisCacheWriter.nonLockingRedisCacheWriter;
 
+import dev.paddock.CacheEvent;
+import dev.paddock.PaddockListener;
 import dev.paddock.spring.boot.Library.Shape;
+import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
@@ -34,6 +39,7 @@ import org.springframework.cache.interceptor.SimpleCacheErrorHandler;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /** Adopted caches while Redis is gone or hangs. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -232,6 +238,28 @@ final class AdoptedOutageIT {
     }
     eventually(() -> redis.console().command("EXISTS", "books::1").equals(0L));
     cache(app, Shape.PLAIN, "1");
+  }
+
+  @Tag("ci")
+  @Test
+  void pausedWrites_doNotCostAMissTheCommandTimeout() {
+    assumeTrue(
+        SpringInternals.writesInBackground(
+            nonLockingRedisCacheWriter(new LettuceConnectionFactory())));
+    List<CacheEvent> events = new CopyOnWriteArrayList<>();
+    Instance app =
+        start(
+            context -> context.registerBean(PaddockListener.class, () -> events::add),
+            "paddock.command-timeout=5s");
+    cache(app, Shape.PLAIN, "1");
+    redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
+    try {
+      assertThat(app.library.find("2", () -> "loaded")).isEqualTo("loaded");
+      assertThat(events).noneMatch(CacheEvent.StoreFailed.class::isInstance);
+    } finally {
+      redis.console().command("CLIENT", "UNPAUSE");
+    }
+    eventually(() -> app.cache("books").get("2") != null);
   }
 
   @Tag("ci")

@@ -24,8 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** An adopted cache whose application cannot read from Redis. */
 final class AdoptedOutageTest {
-  private static final Throwable TIMEOUT = new TimeoutException();
-
+  private final Throwable timeout = new TimeoutException();
   private final Fleet fleet = new Fleet();
   private final AdoptedNode a =
       new AdoptedNode(fleet, "a", builder -> builder.adaptiveWaiting(true).maxWait(ofSeconds(30)));
@@ -41,7 +40,7 @@ final class AdoptedOutageTest {
   private void timeOut(int times) {
     for (int i = 0; i < times; i++) {
       circuit.timedOut(
-          TIMEOUT,
+          timeout,
           ofSeconds(2),
           () -> {
             probes.add(new CompletableFuture<>());
@@ -94,7 +93,7 @@ final class AdoptedOutageTest {
 
     timeOut(1);
 
-    assertThat(circuit.openedBy()).isSameAs(TIMEOUT);
+    assertThat(circuit.openedBy()).isSameAs(timeout);
     assertThat(a.coordinator.circuit(bytes("k"), 1).openedBy()).isNull();
     assertThat(a.node.paddock.problems())
         .extracting(CacheProblem::kind)

@@ -125,6 +125,10 @@ final class ReservedPermitTest {
       nodes.get(turn).fill(nodes.get(turn).granted(connected.get(turn)), "v");
     }
     assertThat(granted(stuck)).isEqualTo(2);
+    assertThat(fleet.redis.snapshot().keySet())
+        .as("keys that the documented ACL has to allow")
+        .map(Object::toString)
+        .contains("pdk:limit:{db}", "pdk:limit:{db/reserve}");
     assertThat(nodes).flatMap(node -> node.node.paddock.problems()).isEmpty();
   }
 

@@ -111,8 +111,11 @@ public final class AdoptedEntry implements ProtectedEntry {
     boolean timedOut;
     try (CallerThread thread = read.writer().route().onCaller()) {
       answer = claim(true, claimant).answer();
-      thread.sendUntil(() -> background || answer.isDone());
+      thread.sendUntil(background ? () -> true : answer::isDone);
       timedOut = thread.outage() != null;
+    }
+    if (background && !inProcess && WritePause.holdsUp(read, answer) && answer.cancel(false)) {
+      answer = read.cache().coordinator().claimInProcess(read.key(), true, claimant).answer();
     }
     Permits.await(answer);
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {

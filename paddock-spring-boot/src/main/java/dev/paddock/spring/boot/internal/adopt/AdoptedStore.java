@@ -16,8 +16,10 @@ import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -34,6 +36,7 @@ public final class AdoptedStore {
   private static final int MAX_NAMES = 256;
 
   private static final String OTHER = "(other)";
+  private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
   private final FactoryRoute route;
   private final PaddockProperties properties;
@@ -92,6 +95,10 @@ public final class AdoptedStore {
   /** The factory does not say which node has a key, so each slot of a cluster counts by itself. */
   int shardOf(byte[] key) {
     return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
+  }
+
+  Duration commandTimeout() {
+    return Objects.requireNonNullElse(properties.getCommandTimeout(), DEFAULT_COMMAND_TIMEOUT);
   }
 
   public Stream<AdoptedCache> caches() {

@@ -57,6 +57,7 @@ public final class FactoryRoute {
   private final AtomicInteger blockedCallers = new AtomicInteger();
   private final FactorySubscriptions subscriptions;
   private volatile boolean reactive;
+  private volatile boolean hasReplied;
   private volatile long lastReplyNanos = System.nanoTime();
 
   public FactoryRoute(RedisConnectionFactory factory) {
@@ -89,6 +90,11 @@ public final class FactoryRoute {
     return cause instanceof QueryTimeoutException
         || cause instanceof DataAccessResourceFailureException
         || cause instanceof IllegalStateException; // The factory is stopped.
+  }
+
+  /** Whether commands wait on a connection that has worked, but not answered for this long. */
+  public boolean isSilentFor(long nanos) {
+    return hasReplied && !unanswered.isEmpty() && System.nanoTime() - lastReplyNanos >= nanos;
   }
 
   /** A caller that is inside a command is left to its client's timeout. */
@@ -286,6 +292,7 @@ public final class FactoryRoute {
     private void end(@Nullable T value, @Nullable Throwable failure) {
       if (failure == null) {
         lastReplyNanos = System.nanoTime();
+        hasReplied = true;
         reply.complete(value);
       } else {
         reply.completeExceptionally(failure);
