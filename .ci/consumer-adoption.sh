@@ -78,18 +78,28 @@ compare_shops() {
   logged "$log" "$kinds" '^herd [a-zA-Z]+: loads 1, then old; with an eviction: loads 2, then new$'
 }
 
-# compare_gradle_builds BOOT: the oldest version that the starter supports.
+# start_gradle BOOT: takes the oldest version that the starter supports. Gradle mostly waits for
+# downloads, so it runs in the background.
+start_gradle() {
+  gradle_pid='' starter_build=starter-$1
+  builds=("adopt-$oldest_boot" "$starter_build")
+  [ "$all_versions" = false ] || builds+=("adopt-$newest_boot" "starter-$newest_boot")
+  [ -n "${PADDOCK_GRADLE:-}" ] || command -v gradle >/dev/null || return 0
+  timeout 600 "${PADDOCK_GRADLE:-gradle}" --no-daemon --console=plain -p "$adoption" classPaths \
+    -Dorg.gradle.jvmargs="${short_jvm[*]}" -Pstaging="file://$work/staging" -PpaddockVersion="$version" \
+    -Papplications="${builds[*]}" >"$work/gradle.log" 2>&1 </dev/null &
+  gradle_pid=$!
+  servers+=("$gradle_pid")
+}
+
 compare_gradle_builds() {
-  local gradle=${PADDOCK_GRADLE:-gradle} builds=("adopt-$oldest_boot" "starter-$1") build
-  if [ -z "${PADDOCK_GRADLE:-}" ] && ! command -v gradle >/dev/null; then
+  local build
+  if [ -z "$gradle_pid" ]; then
     echo "== Skipped: Gradle is not installed"
     return
   fi
   echo "== Gradle"
-  [ "$all_versions" = false ] || builds+=("adopt-$newest_boot" "starter-$newest_boot")
-  expect '^BUILD SUCCESSFUL' "$gradle" --no-daemon --console=plain -p "$adoption" classPaths \
-    -Dorg.gradle.jvmargs="${short_jvm[*]}" -Pstaging="file://$work/staging" -PpaddockVersion="$version" \
-    -Papplications="${builds[*]}"
+  wait "$gradle_pid" || fail "Gradle failed: $(<"$work/gradle.log")"
   for build in "${builds[@]}"; do
     case $build in
       adopt-*) compare_jars "$adoption/$build" paddock ;;
@@ -97,7 +107,7 @@ compare_gradle_builds() {
     esac
   done
   # The starter's Gradle metadata is kept by hand.
-  diff <(jar_names "$adoption/starter-$1-with" | grep -Eo '^paddock[a-z2-]*-' | sort) \
+  diff <(jar_names "$adoption/$starter_build-with" | grep -Eo '^paddock[a-z2-]*-' | sort) \
     <(jar_names "$work/consumer/spring/target/class-path" | grep -Eo '^paddock[a-z2-]*-' |
       grep -Ev 'adopt|micrometer|etcd' | sort) || fail "the starter brings other modules to Gradle than to Maven"
 }
