@@ -194,16 +194,24 @@ public final class PaddockAutoConfiguration {
     CacheOptions.set("leases.holder", properties.getLeases().getHolder(), builder::holder);
     CacheOptions.set(
         "leases.token-epoch", properties.getLeases().getTokenEpoch(), builder::tokenEpoch);
-    String uri = properties.getLeases().getUri();
-    if (uri == null) {
-      builder.store(FactoryStores.forLocks(factories.getIfUnique()));
-    } else {
-      builder.store(uri);
-    }
     CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
     CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
     listeners.orderedStream().forEach(builder::listener);
-    return builder.build();
+    try {
+      String uri = properties.getLeases().getUri();
+      if (uri == null) {
+        builder.store(FactoryStores.forLocks(factories.getIfUnique()));
+      } else {
+        builder.store(uri);
+      }
+      return builder.build();
+    } catch (LinkageError e) {
+      throw new IllegalStateException(
+          "The lock store's client library is missing or too old. A Redis URI in"
+              + " paddock.leases.uri needs Lettuce 6.5 or later; without that property, locks"
+              + " use the application's connection factory.",
+          e);
+    }
   }
 
   /** Explains why there is no {@link CachingConfiguration}. */
