@@ -14,16 +14,20 @@ import static org.springframework.data.redis.cache.RedisCacheWriter.nonLockingRe
 
 import dev.paddock.CacheEvent;
 import dev.paddock.PaddockListener;
+import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.testkit.RedisServerProcess;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +44,9 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Adopted caches while Redis is gone or hangs. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -175,6 +182,32 @@ final class AdoptedOutageIT {
     var calls = Instance.herd(4, library -> library.find("1", query), app);
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("new");
+    assertThat(query.runs()).isEqualTo(1);
+  }
+
+  @Test
+  void herdInTransactions_withTheOutbox_loadsOnce() throws SQLException {
+    DataSource database =
+        new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+    Outbox.createTable(database);
+    var manager = new DataSourceTransactionManager(database);
+    Instance app =
+        start(
+            context -> {
+              lenient(context);
+              context.registerBean(DataSource.class, () -> database);
+              context.registerBean(DataSourceTransactionManager.class, () -> manager);
+            },
+            JEDIS,
+            "paddock.outbox.enabled=true");
+    cache(app, Shape.PLAIN, "warm");
+    redis.kill();
+    TransactionTemplate snapshot = new TransactionTemplate(manager);
+    snapshot.setIsolationLevel(TransactionTemplate.ISOLATION_REPEATABLE_READ);
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = Instance.herd(4, library -> snapshot.execute(tx -> library.find("1", query)), app);
+    query.release();
+    assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(1);
   }
 

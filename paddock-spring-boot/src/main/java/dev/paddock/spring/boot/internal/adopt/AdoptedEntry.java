@@ -63,7 +63,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     this.read = miss.read();
     this.unreadable = miss.value();
     this.inProcess = miss.isInProcess();
-    this.skipsPut = !miss.allowsPut(sync);
+    this.skipsPut = !miss.allowsPut(sync) || (inProcess && read.needsLeaseToStore());
     this.id = read.id();
     this.background = !sync && read.writer().isBackground();
     this.springCache = springCache;
@@ -116,6 +116,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     }
     if (background && !inProcess && WritePause.holdsUp(read, answer) && answer.cancel(false)) {
       answer = read.cache().coordinator().claimInProcess(read.key(), true, claimant).answer();
+      timedOut = read.needsLeaseToStore();
     }
     Permits.await(answer);
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {

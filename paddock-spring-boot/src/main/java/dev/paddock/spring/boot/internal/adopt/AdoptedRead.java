@@ -71,6 +71,11 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     return writer.isDirect() ? cache.coordinator().circuit(key, writer.store().shardOf(key)) : null;
   }
 
+  /** With the outbox, an in-process load stores nothing, so it need not ask Redis for a check. */
+  boolean needsLeaseToStore() {
+    return writer.store().outbox().recorder().checksValues();
+  }
+
   /** Whether the circuit breaker is open, so that a loaded value is not worth a put. */
   boolean skipsFills() {
     Circuit circuit = circuit();
