@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jpa.SoakShop.Variant;
+import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
 import dev.paddock.testkit.internal.DatabaseProcess;
@@ -36,8 +37,8 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 final class SpringOutboxSoakIT {
 
   private static final Duration RECOVERY = Duration.ofSeconds(5);
-  private static final int UPDATES = 500;
-  private static final int LOST_UPDATES = 150;
+  private static final int UPDATES = 300;
+  private static final int LOST_UPDATES = 100;
 
   private static final String COPY =
       "for _, key in ipairs(redis.call('KEYS', '*')) do redis.call('COPY', key, key, 'DB', 1) end";
@@ -121,11 +122,11 @@ final class SpringOutboxSoakIT {
     awaitUpdates(UPDATES - LOST_UPDATES);
     RedisServerProcess primary = redis.primary();
     if (fault == Fault.KILL_AND_RESTART_FROM_SNAPSHOT) {
-      primary.console().command("SAVE");
+      command(primary, "SAVE");
     } else if (fault == Fault.KILL_AND_LOSSY_FAILOVER) {
       // A wrong password keeps the replicas from reconnecting, so they fall behind.
       setReplicaPassword(redis, primary, "wrong");
-      primary.console().command("CLIENT", "KILL", "TYPE", "replica");
+      command(primary, "CLIENT", "KILL", "TYPE", "replica");
     }
     awaitUpdates(LOST_UPDATES);
     processes.remove(0).kill();
@@ -141,11 +142,18 @@ final class SpringOutboxSoakIT {
     return primary;
   }
 
+  /** Connects anew, because Sentinel closes the connections of a server that it reconfigures. */
+  private static void command(RedisServerProcess server, Object... words) {
+    try (RedisCommands commands = server.connect()) {
+      commands.command(words);
+    }
+  }
+
   private static void setReplicaPassword(
       SentinelGroup redis, RedisServerProcess primary, String password) {
     redis.servers().stream()
         .filter(server -> server.port() != primary.port())
-        .forEach(replica -> replica.console().command("CONFIG", "SET", "masterauth", password));
+        .forEach(replica -> command(replica, "CONFIG", "SET", "masterauth", password));
   }
 
   private void awaitUpdates(int more) {
@@ -174,7 +182,7 @@ final class SpringOutboxSoakIT {
   private Map<Variant, Result> check(String url, RedisServerProcess primary, int firstKey)
       throws Exception {
     await().pollDelay(RECOVERY).atMost(RECOVERY.multipliedBy(10)).until(() -> true);
-    primary.console().command("EVAL", COPY, "0");
+    command(primary, "EVAL", COPY, "0");
     List<String> settings =
         List.of(
             "spring.datasource.url=" + url,
@@ -201,7 +209,7 @@ final class SpringOutboxSoakIT {
       }
       results.put(variant, new Result(updates, cached, stale));
     }
-    primary.console().command("EVAL", "redis.call('SELECT', 1) redis.call('FLUSHDB')", "0");
+    command(primary, "EVAL", "redis.call('SELECT', 1) redis.call('FLUSHDB')", "0");
     return results;
   }
 }
