@@ -268,6 +268,8 @@ final class OutboxLateValuesIT {
           words -> {
             if (words.get(0).equals("SET")) {
               other.context.getBean(Prices.class).change("k");
+              // A read waits for the eviction that Spring sends in the background.
+              cached(other, "k");
             }
             return words;
           };
