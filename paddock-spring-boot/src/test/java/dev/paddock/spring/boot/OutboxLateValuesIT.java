@@ -355,7 +355,7 @@ final class OutboxLateValuesIT {
     return app;
   }
 
-  @Tag("ci")
+  @Tag("full")
   @Test
   void relay_whileTheApplicationsConnectionIsDown_deliversOnANewOne() throws SQLException {
     Instance app =
@@ -370,7 +370,7 @@ final class OutboxLateValuesIT {
     eventually(() -> redis.console().command("EXISTS", "prices::other").equals(0L));
   }
 
-  @Tag("ci")
+  @Tag("full")
   @Test
   void stop_whileTheApplicationsConnectionIsDown_sendsItsEvictionsOnANewOne() throws SQLException {
     Instance app =
