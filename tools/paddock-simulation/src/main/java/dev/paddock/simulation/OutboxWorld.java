@@ -71,7 +71,8 @@ final class OutboxWorld extends FleetWorld {
 
   @Override
   void perform(Pod pod, Step step) {
-    if (pod.slot >= users) {
+    // A process that started while the database was down has no cache yet.
+    if (pod.slot >= users || !outboxes.containsKey(pod)) {
       return;
     }
     switch (step.kind()) {
