@@ -75,7 +75,8 @@ final class SpringWaiting {
       plainErrors += without.errors();
     }
     return List.of(
-        Rows.OPEN_IN_VIEW.of(rates), Rows.OPEN_IN_VIEW_ERRORS.ofCounts(ourErrors, plainErrors));
+        Rows.OPEN_IN_VIEW.of(rates),
+        Rows.OPEN_IN_VIEW_ERRORS.ofCounts((double) ourErrors, (double) plainErrors));
   }
 
   /** Each sample has a new key, so it includes the time until Paddock stops coordinating it. */
