@@ -58,6 +58,9 @@ public final class Outcome {
   private final byte @Nullable [] snapshot;
   private final boolean repeated;
 
+  /** Whether the previous load had another result, so that a third one would help nobody. */
+  private final boolean varies;
+
   Outcome(
       ProtectedEntry entry,
       Caller caller,
@@ -73,11 +76,10 @@ public final class Outcome {
     int fingerprint =
         failure != null ? original(failure).getClass().hashCode() : Arrays.hashCode(snapshot);
     Trace previous = RECENT.getAndSet(slot(entry), new Trace(key, fingerprint, System.nanoTime()));
-    this.repeated =
-        previous != null
-            && previous.key == key
-            && previous.fingerprint == fingerprint
-            && caller.beganBefore(previous.endNanos);
+    boolean second =
+        previous != null && previous.key == key && caller.beganBefore(previous.endNanos);
+    this.repeated = second && requireNonNull(previous).fingerprint == fingerprint;
+    this.varies = second && !repeated && value != null;
   }
 
   /** Counts a call that could share a vetoed result, until the returned task is run. */
@@ -147,7 +149,7 @@ public final class Outcome {
       return false;
     }
     if (failure == null) {
-      return value == null || (snapshot != null && waiter.hasSameUserAs(caller));
+      return value == null || (snapshot != null && !varies && waiter.hasSameUserAs(caller));
     }
     Throwable root = NestedExceptionUtils.getMostSpecificCause(failure);
     return !Caller.isSecurityType(original(failure).getClass())
