@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param method identifies the code that loads, whose load times are compared; null if unknown
  * @param holdsConnection whether the caller holds a database connection that its load would use
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
+ * @param awaitedLoads how many loads it has waited for in that time
  * @param sharingFailed whether it has waited for results of this key that it could not use
  * @param holdsLock whether it may hold a lock that a load is waiting for. It is asked on any
  *     thread, and only when a load is overdue
@@ -21,13 +22,14 @@ public record Claimant(
     @Nullable Object method,
     boolean holdsConnection,
     long waitedNanos,
+    int awaitedLoads,
     boolean sharingFailed,
     BooleanSupplier holdsLock) {
   public static final Claimant UNKNOWN = new Claimant(null, false, 0, false);
 
   public Claimant(
       @Nullable Object method, boolean holdsConnection, long waitedNanos, boolean sharingFailed) {
-    this(method, holdsConnection, waitedNanos, sharingFailed, () -> false);
+    this(method, holdsConnection, waitedNanos, 0, sharingFailed, () -> false);
   }
 
   /** A loader that describes its caller. */
@@ -36,6 +38,10 @@ public record Claimant(
   }
 
   public Claimant afterFailedSharing() {
-    return new Claimant(method, holdsConnection, waitedNanos, true, holdsLock);
+    return new Claimant(method, holdsConnection, waitedNanos, awaitedLoads, true, holdsLock);
+  }
+
+  public Claimant afterLoads(int loads) {
+    return new Claimant(method, holdsConnection, waitedNanos, loads, sharingFailed, holdsLock);
   }
 }

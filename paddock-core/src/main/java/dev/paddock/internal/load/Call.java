@@ -106,6 +106,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   int awaitedLoads;
 
   private long awaitedEpoch = StoredEntry.NO_EPOCH;
+  private long awaitedSeq;
 
   /** How many loads without a lease were overdue while it waited. */
   int hedgesWithoutLease;
@@ -134,6 +135,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.options = options;
     this.startNanos = startNanos;
     this.claimant = loader instanceof Claimant.Source source ? source.claimant() : Claimant.UNKNOWN;
+    this.awaitedLoads = claimant.awaitedLoads();
     this.refresh = refresh;
     this.forced = refresh;
     this.permits =
@@ -151,12 +153,13 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return startNanos - claimant.waitedNanos();
   }
 
-  /** Counts the load of an epoch as awaited. Its hedged loads are part of it. */
-  void awaits(long epoch) {
-    if (epoch != awaitedEpoch) {
-      awaitedEpoch = epoch;
+  /** Counts a holder's load as awaited. A hedged load counts as part of the one that it hedges. */
+  void awaits(long epoch, long seq, boolean hedge) {
+    if (epoch != awaitedEpoch || (seq != awaitedSeq && !hedge)) {
       awaitedLoads++;
     }
+    awaitedEpoch = epoch;
+    awaitedSeq = seq;
   }
 
   /** A piece of work in the caller's context. */

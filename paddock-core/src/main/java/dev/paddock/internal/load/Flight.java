@@ -262,7 +262,7 @@ public final class Flight<K, V> {
               callers.startWait(call);
               if (state == State.WAITING) {
                 callers.awaitHolder(call);
-                watch.lookWithin(hedging.untilTakeover(call));
+                watch.lookWithin(hedging.mayWait(call) ? hedging.untilTakeover(call) : 0);
               }
             }
           }
@@ -1007,7 +1007,9 @@ public final class Flight<K, V> {
     if (localOnly || outage) {
       load.keepForOutage();
     }
-    if (!load.run().isSkipped()) {
+    if (load.run().isSkipped()) {
+      table.waiting.unstored(key, load.loadNanos(), false);
+    } else {
       table.waiting.storable(key);
     }
     FillLease held = lease;
@@ -1088,6 +1090,7 @@ public final class Flight<K, V> {
     Duration coolDown = Objects.requireNonNullElse(load.run().ownCoolDown(), config.coolDown());
     Duration retryAfter = lease != null || localOnly || outage ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
+    table.waiting.unstored(key, load.loadNanos(), true);
     dropLease(Limits.millisRoundedUp(coolDown));
     Call<K, V> sponsor = requireNonNull(load.sponsor);
     List<Call<K, V>> all = finish();

@@ -128,7 +128,7 @@ final class Hedging<K, V> {
     hedges = hedgesWithoutLease();
     replaces = true;
     for (Call<K, V> call : callers.all()) {
-      call.awaits(reply.epoch());
+      call.awaits(reply.epoch(), reply.seq(), LoadNote.decode(reply.note()).hedges() > 0);
     }
   }
 
@@ -138,10 +138,15 @@ final class Hedging<K, V> {
       boolean bypasses = policy.bypasses(call);
       if (bypasses || call.awaitedLoads > WaitPolicy.MAX_AWAITED_LOADS) {
         policy.report(call, Cause.BYPASSED);
-        return bypasses ? "its results are not shared" : "invalidated faster than loads end";
+        return bypasses ? "its results are not shared" : "two other loads stored nothing";
       }
     }
     return null;
+  }
+
+  /** Whether a caller that has just joined may wait for the holder at all. */
+  boolean mayWait(Call<K, V> call) {
+    return !policy.isOn() || call.awaitedLoads < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
   /** The time until one of the callers takes over the holder's lease. */

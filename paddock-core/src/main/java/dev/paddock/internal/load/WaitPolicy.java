@@ -191,6 +191,21 @@ public final class WaitPolicy {
     }
   }
 
+  /**
+   * A load has stored nothing, so a bypass lasts for at least another such load. After a failure it
+   * lasts no longer, because a source that recovers needs the protection most.
+   */
+  void unstored(StoreKey key, long loadNanos, boolean failed) {
+    Long until = bypassed.get(key);
+    long now = cache.engine().env().nanoTime();
+    if (until != null && until - now > 0 && (failed || until - now < loadNanos)) {
+      bypassed.put(key, now + loadNanos);
+      if (lastBypassEndsNanos - now < loadNanos) {
+        lastBypassEndsNanos = now + loadNanos;
+      }
+    }
+  }
+
   /** Whether any key is bypassed. Cheap enough for each hit. */
   public boolean bypassesAny() {
     if (!bypassed.isEmpty() && lastBypassEndsNanos - cache.engine().env().nanoTime() <= 0) {
@@ -234,6 +249,6 @@ public final class WaitPolicy {
         : "callers of a key run "
             + name
             + " without waiting for other loads, because its results are not stored. Look for"
-            + " vetoed results or frequent invalidations.";
+            + " failures, vetoed results or frequent invalidations.";
   }
 }

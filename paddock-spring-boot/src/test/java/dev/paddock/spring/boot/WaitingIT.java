@@ -217,6 +217,35 @@ final class WaitingIT {
     assertThat(isBypassed(instance)).isFalse();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {Instance.ADOPTED, NATIVE})
+  void keyThatKeepsFailingWhileCallersArrive_isBypassed(String mode) {
+    Instance instance = instance(mode);
+    HeldQuery failing =
+        new HeldQuery(
+            () -> {
+              throw new IllegalStateException("down");
+            });
+    try {
+      // In each round a caller arrives during a load, which then fails.
+      eventually(
+          () -> {
+            int waits = instance.waits();
+            int runs = failing.runs();
+            var unused = later(() -> instance.library.find(id, failing));
+            eventually(() -> instance.waits() > waits || failing.runs() > runs);
+            if (instance.waits() == waits) {
+              return runs > 0;
+            }
+            failing.releaseOne();
+            eventually(() -> failing.runs() > runs);
+            return false;
+          });
+    } finally {
+      failing.release();
+    }
+  }
+
   /** Whether two more callers run their methods without starting to wait. */
   private boolean isBypassed(Instance instance) {
     HeldQuery held = new HeldQuery(() -> "draft");

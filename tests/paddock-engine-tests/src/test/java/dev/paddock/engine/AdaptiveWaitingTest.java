@@ -284,7 +284,7 @@ final class AdaptiveWaitingTest {
     Node node = node();
     fleet.source.takes = HUNG;
     for (String name : List.of("first", "oldest", "locking", "other", "newest")) {
-      get(node, "k", name, new Claimant("find", false, 0, false, () -> name.equals("locking")));
+      get(node, "k", name, new Claimant("find", false, 0, 0, false, () -> name.equals("locking")));
       fleet.advance(ofMillis(10));
     }
 
@@ -412,6 +412,40 @@ final class AdaptiveWaitingTest {
     get(node, "k", "one", PLAIN);
     get(node, "k", "two", PLAIN);
     assertThat(loaders).containsExactly("one");
+  }
+
+  @Test
+  void bypassOfAFailingKey_lastsAsLongAsTheFailures() {
+    Node node = node();
+    fleet.source.failure = new IllegalStateException("down");
+    List<Answer> answers = new ArrayList<>();
+    answers.add(get(node, "k", "futile", PLAIN.afterFailedSharing()));
+    for (int call = 0; call < 400; call++) {
+      fleet.advance(ofMillis(90));
+      answers.add(get(node, "k", "next", PLAIN));
+    }
+    fleet.advance(ofMillis(401));
+    assertThat(answers).extracting(Answer::took).containsOnly(Fleet.LOAD);
+
+    fleet.source.failure = null;
+    loaders.clear();
+    herd(PLAIN);
+
+    assertThat(loaders).hasSize(1);
+  }
+
+  @Test
+  void callThatHasWaitedForTwoLoads_doesNotWaitForAnotherProcess() {
+    Node node = node();
+    start(node(), ofMillis(900), PLAIN);
+
+    Answer once = get(node, "k", "once", PLAIN.afterLoads(1));
+    fleet.advance(ofMillis(10));
+    assertThat(loaders).containsExactly("first");
+    Answer twice = get(node, "k", "twice", PLAIN.afterLoads(2));
+    fleet.advance(ofSeconds(1));
+
+    assertAnswered(List.of(once, twice), "v1", Fleet.LOAD.plusMillis(10));
   }
 
   @ParameterizedTest

@@ -139,6 +139,7 @@ public final class Caller {
         method instanceof Method ? method : null,
         holdsConnection,
         System.nanoTime() - startNanos,
+        0,
         false,
         // A transaction that has written holds row locks.
         () -> mayHaveWritten || ContendedLocks.areHeldBy(thread));

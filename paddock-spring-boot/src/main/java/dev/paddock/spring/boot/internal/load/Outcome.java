@@ -56,6 +56,11 @@ public final class Outcome {
   private final @Nullable Object value;
   private final @Nullable Throwable failure;
   private final byte @Nullable [] snapshot;
+  private final long loadNanos;
+
+  /** Whether this load's caller had waited for another load that stored nothing. */
+  private final boolean second;
+
   private final boolean repeated;
 
   /** Whether the previous load had another result, so that a third one would help nobody. */
@@ -69,6 +74,7 @@ public final class Outcome {
       @Nullable Throwable failure) {
     this.caller = caller;
     this.startNanos = startNanos;
+    this.loadNanos = System.nanoTime() - startNanos;
     this.value = value;
     this.failure = failure;
     this.snapshot = value == null || CALLS.get(slot(entry)) < 2 ? null : entry.snapshot(value);
@@ -76,8 +82,7 @@ public final class Outcome {
     int fingerprint =
         failure != null ? original(failure).getClass().hashCode() : Arrays.hashCode(snapshot);
     Trace previous = RECENT.getAndSet(slot(entry), new Trace(key, fingerprint, System.nanoTime()));
-    boolean second =
-        previous != null && previous.key == key && caller.beganBefore(previous.endNanos);
+    this.second = previous != null && previous.key == key && caller.beganBefore(previous.endNanos);
     this.repeated = second && requireNonNull(previous).fingerprint == fingerprint;
     this.varies = second && !repeated && value != null;
   }
@@ -133,6 +138,19 @@ public final class Outcome {
 
   boolean isFailure() {
     return failure != null;
+  }
+
+  /**
+   * Whether callers keep arriving while loads keep failing. Each of them would wait for the rest of
+   * one load and all of the next, and hold its thread for twice as long as without Paddock.
+   */
+  boolean keepsFailingFor(Caller waiter) {
+    return failure != null && second && !isCancellation() && !waiter.beganBefore(startNanos);
+  }
+
+  /** How many loads like this one fit into a wait that ends with it. */
+  int loadsIn(long waitedNanos) {
+    return (int) Math.min(100, Math.max(1, Math.round((double) waitedNanos / (loadNanos + 1))));
   }
 
   /** Returns or throws what the method did. */

@@ -37,6 +37,7 @@ public final class SharedLoad {
   private final Consumer<@Nullable Object> put;
 
   private int attempts;
+  private int awaitedLoads;
   private boolean sharingFailed;
 
   private volatile Executor scope;
@@ -222,7 +223,11 @@ public final class SharedLoad {
     }
     // After a failure the next load may well succeed, and then it serves everybody.
     attempts = outcome.isFailure() || outcome.suits(caller) ? attempts + 1 : ATTEMPTS;
-    if (!outcome.isFailure()) {
+    awaitedLoads = outcome.loadsIn(caller.claimant().waitedNanos());
+    if (outcome.keepsFailingFor(caller)) {
+      attempts = ATTEMPTS;
+      bypassIfFutile();
+    } else if (!outcome.isFailure()) {
       bypassIfFutile();
     }
     return outcome.shareWith(caller, entry);
@@ -239,7 +244,8 @@ public final class SharedLoad {
   }
 
   private Claimant claimant() {
-    return sharingFailed ? caller.claimant().afterFailedSharing() : caller.claimant();
+    Claimant claimant = caller.claimant().afterLoads(awaitedLoads);
+    return sharingFailed ? claimant.afterFailedSharing() : claimant;
   }
 
   private @Nullable SharedLoad enclosing() {
