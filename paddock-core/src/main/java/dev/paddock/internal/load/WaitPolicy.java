@@ -192,16 +192,18 @@ public final class WaitPolicy {
   }
 
   /**
-   * A load has stored nothing, so a bypass lasts for at least another such load. After a failure it
-   * lasts no longer, because a source that recovers needs the protection most.
+   * A load has stored nothing, so a bypass lasts for at least two more such loads. After a failure
+   * it lasts no longer, because a source that recovers needs the protection most.
    */
   void unstored(StoreKey key, long loadNanos, boolean failed) {
     Long until = bypassed.get(key);
     long now = cache.engine().env().nanoTime();
-    if (until != null && until - now > 0 && (failed || until - now < loadNanos)) {
-      bypassed.put(key, now + loadNanos);
-      if (lastBypassEndsNanos - now < loadNanos) {
-        lastBypassEndsNanos = now + loadNanos;
+    // One would not do: the next load starts after this one, and has to end within the bypass.
+    long nanos = 2 * loadNanos;
+    if (until != null && until - now > 0 && (failed || until - now < nanos)) {
+      bypassed.put(key, now + nanos);
+      if (lastBypassEndsNanos - now < nanos) {
+        lastBypassEndsNanos = now + nanos;
       }
     }
   }

@@ -420,11 +420,13 @@ final class AdaptiveWaitingTest {
     fleet.source.failure = new IllegalStateException("down");
     List<Answer> answers = new ArrayList<>();
     answers.add(get(node, "k", "futile", PLAIN.afterFailedSharing()));
-    for (int call = 0; call < 400; call++) {
-      fleet.advance(ofMillis(90));
-      answers.add(get(node, "k", "next", PLAIN));
+    // In waves, as from a thread pool that is exhausted.
+    for (int wave = 0; wave < 200; wave++) {
+      fleet.advance(Fleet.LOAD.plusMillis(1));
+      answers.addAll(herd(PLAIN));
     }
-    fleet.advance(ofMillis(401));
+    fleet.advance(ofMillis(601));
+    assertThat(loaders).hasSameSizeAs(answers);
     assertThat(answers).extracting(Answer::took).containsOnly(Fleet.LOAD);
 
     fleet.source.failure = null;

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.Arrays;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ public final class Outcome {
   /** Calls in progress per key hash, so that a vetoed result is serialized only for a herd. */
   private static final AtomicIntegerArray CALLS = new AtomicIntegerArray(RECENT.length());
 
-  private record Trace(int key, int fingerprint, long endNanos) {}
+  private record Trace(int key, int fingerprint, long endNanos, AtomicBoolean retried) {}
 
   /** Carries a failed outcome through the engine. */
   public static final class Failure extends ThrowableWrapper {
@@ -58,7 +59,10 @@ public final class Outcome {
   private final byte @Nullable [] snapshot;
   private final long loadNanos;
 
-  /** Whether this load's caller had waited for another load that stored nothing. */
+  /** Whether a waiter could not use this outcome. */
+  private final AtomicBoolean retried = new AtomicBoolean();
+
+  /** Whether this load follows one that stored nothing and left its waiters without an answer. */
   private final boolean second;
 
   private final boolean repeated;
@@ -81,10 +85,19 @@ public final class Outcome {
     int key = entry.id().hashCode();
     int fingerprint =
         failure != null ? original(failure).getClass().hashCode() : Arrays.hashCode(snapshot);
-    Trace previous = RECENT.getAndSet(slot(entry), new Trace(key, fingerprint, System.nanoTime()));
-    this.second = previous != null && previous.key == key && caller.beganBefore(previous.endNanos);
-    this.repeated = second && requireNonNull(previous).fingerprint == fingerprint;
-    this.varies = second && !repeated && value != null;
+    Trace previous =
+        RECENT.getAndSet(slot(entry), new Trace(key, fingerprint, System.nanoTime(), retried));
+    if (previous == null || previous.key != key) {
+      second = false;
+      repeated = false;
+      varies = false;
+    } else {
+      boolean waited = caller.beganBefore(previous.endNanos);
+      // A caller that has just arrived may win the lease before those that retry.
+      second = waited || (previous.retried.get() && startNanos - previous.endNanos < loadNanos);
+      repeated = waited && previous.fingerprint == fingerprint;
+      varies = second && value != null && previous.fingerprint != fingerprint;
+    }
   }
 
   /** Counts a call that could share a vetoed result, until the returned task is run. */
@@ -146,6 +159,10 @@ public final class Outcome {
    */
   boolean keepsFailingFor(Caller waiter) {
     return failure != null && second && !isCancellation() && !waiter.beganBefore(startNanos);
+  }
+
+  void onRetry() {
+    retried.set(true);
   }
 
   /** How many loads like this one fit into a wait that ends with it. */

@@ -230,7 +230,11 @@ public final class SharedLoad {
     } else if (!outcome.isFailure()) {
       bypassIfFutile();
     }
-    return outcome.shareWith(caller, entry);
+    Cache.ValueWrapper shared = outcome.shareWith(caller, entry);
+    if (shared == null) {
+      outcome.onRetry();
+    }
+    return shared;
   }
 
   /**
