@@ -27,6 +27,7 @@ final class TestCommandTest {
     for (String file : List.of("paddock", "pom.xml", "build/test.sh", "build/test-summary.sh")) {
       write(file, Files.readString(Path.of("..", file)));
     }
+    write("output", "");
     maven(0, "");
   }
 
@@ -42,6 +43,7 @@ final class TestCommandTest {
         #!/bin/sh
         echo "mvn $*"
         echo '[INFO] paddock-core ..... SUCCESS [  8.457 s]'
+        cat output
         mkdir -p paddock-core/target/failsafe-reports
         cp report paddock-core/target/failsafe-reports/TEST-a.xml
         """;
@@ -77,7 +79,9 @@ final class TestCommandTest {
   void module_byAnyOfItsNames_isTheOnlyOneSelected(String name) throws Exception {
     Path earlier = write("paddock-core/target/selected", "");
 
-    assertThat(run(0, "--module", name)).contains("-pl tools/paddock-simulation -am");
+    run(0, "--module", name);
+
+    assertThat(home.resolve("target/test-quick.log")).content().contains("-pl tools/paddock-simulation -am");
     assertThat(home.resolve("tools/paddock-simulation/target/selected")).exists();
     assertThat(earlier).doesNotExist();
   }
@@ -107,6 +111,25 @@ final class TestCommandTest {
             "AbortedIT: no TLS",
             "DisabledIT: needs Java 21",
             "1 passed, 0 failed, 2 skipped");
+  }
+
+  @Test
+  void output_showsModulesAndWholeFailures_andNamesTheLogWithTheRest() throws Exception {
+    write(
+        "output",
+        """
+        [INFO] Building paddock-core 1.0 [3/26]
+        [INFO] Running p.GoodIT
+        [ERROR] p.BadIT.a <<< FAILURE!
+        java.lang.AssertionError: wrong
+        [INFO] Results:
+        chatter
+        """);
+
+    assertThat(run(0))
+        .containsSubsequence("[3/26] paddock-core", "p.BadIT.a", "wrong", "target/test-quick.log")
+        .doesNotContain("GoodIT", "chatter");
+    assertThat(home.resolve("target/test-quick.log")).content().contains("GoodIT", "chatter");
   }
 
   @Test
