@@ -247,7 +247,7 @@ public final class WaitPolicy {
         ? "a load took longer than usual, so a waiter runs "
             + name
             + " beside it (a hedged load). Look for a slow source, an exhausted connection pool,"
-            + " or a lock that waiters hold."
+            + " a lock that waiters hold, or a long transaction that defers the put."
         : "callers of a key run "
             + name
             + " without waiting for other loads, because its results are not stored. Look for"
