@@ -47,7 +47,7 @@ compare_shops() {
   echo "== Adoption on Spring Boot $1 with $2"
   class_path "$1" "$2" "$shop-without"
   class_path "$1" "paddock,$2" "$shop-with"
-  compare_jars "$shop" 'paddock|caffeine'
+  compare_jars "$shop" paddock
   # Compiled once, against the first and oldest class path.
   [ -d "$adoption/classes" ] || "${java}c" -J-XX:TieredStopAtLevel=1 -parameters -proc:none \
     -d "$adoption/classes" -cp "$(<"$shop-with")" "$adoption"/shop/*.java

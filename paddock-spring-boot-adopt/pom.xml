@@ -73,18 +73,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- The version of Spring Boot 2.7, so that Gradle upgrades nobody. Spring Boot's BOM selects the one in use. -->
-    <dependency>
-      <groupId>com.github.ben-manes.caffeine</groupId>
-      <artifactId>caffeine</artifactId>
-      <version>2.9.3</version>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
   </dependencies>
 
   <build>

@@ -4,12 +4,14 @@
  */
 package dev.paddock;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.paddock.internal.Limits;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
@@ -29,10 +31,14 @@ import java.util.function.ToLongFunction;
  */
 public final class HotKeys implements PaddockListener {
   private static final int USUAL_TRACKED = 10_000;
+  private static final long EVENT_SCORE = 1_024;
 
   private record Id(String cache, String key) {}
 
   private static final class Counts {
+    /** Its events, of which each eviction forgets a part, so that keys can cool down. */
+    final AtomicLong score = new AtomicLong();
+
     final LongAdder loads = new LongAdder();
     final LongAdder loadNanos = new LongAdder();
     final LongAdder waits = new LongAdder();
@@ -60,10 +66,12 @@ public final class HotKeys implements PaddockListener {
       Duration waitTime,
       long contentions) {}
 
-  private final Cache<Id, Counts> counts;
+  private final Map<Id, Counts> counts = new ConcurrentHashMap<>();
+  private final AtomicBoolean evicting = new AtomicBoolean();
+  private final int tracked;
 
   private HotKeys(int tracked) {
-    counts = Caffeine.newBuilder().maximumSize(tracked).executor(Runnable::run).build();
+    this.tracked = tracked;
   }
 
   /** Creates a listener that tracks up to 10,000 keys. */
@@ -98,7 +106,26 @@ public final class HotKeys implements PaddockListener {
   }
 
   private Counts of(CacheEvent event) {
-    return counts.get(new Id(event.cache(), event.key()), id -> new Counts());
+    Counts of = counts.computeIfAbsent(new Id(event.cache(), event.key()), id -> new Counts());
+    of.score.addAndGet(EVENT_SCORE);
+    if (counts.size() > tracked && evicting.compareAndSet(false, true)) {
+      try {
+        evictColdest();
+      } finally {
+        evicting.set(false);
+      }
+    }
+    return of;
+  }
+
+  /** Evicts a quarter of the keys, so that sorting is rare. */
+  private void evictColdest() {
+    counts.entrySet().stream()
+        .map(
+            entry -> Map.entry(entry.getKey(), entry.getValue().score.getAndUpdate(s -> s * 7 / 8)))
+        .sorted(Map.Entry.<Id, Long>comparingByValue().reversed())
+        .skip(tracked - tracked / 4)
+        .forEach(entry -> counts.remove(entry.getKey()));
   }
 
   /**
@@ -135,7 +162,7 @@ public final class HotKeys implements PaddockListener {
 
   private List<HotKey> top(int most, ToLongFunction<HotKey> by) {
     Limits.atLeast(most, 1, "most");
-    return counts.asMap().entrySet().stream()
+    return counts.entrySet().stream()
         .map(
             entry ->
                 new HotKey(
@@ -158,6 +185,6 @@ public final class HotKeys implements PaddockListener {
 
   /** Discards all statistics. */
   public void reset() {
-    counts.invalidateAll();
+    counts.clear();
   }
 }

@@ -4,8 +4,7 @@
  */
 package dev.paddock.internal.entry;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import dev.paddock.internal.LruMap;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.TimeUnit;
@@ -19,21 +18,16 @@ final class ExpiringMap<T> {
   private record Held<T>(T value, int weight, long untilNanos) {}
 
   private final EngineContext engine;
-  private final Cache<StoreKey, Held<T>> entries;
+  private final LruMap<StoreKey, Held<T>> entries;
   private final AtomicBoolean sweeping = new AtomicBoolean();
 
   ExpiringMap(EngineContext engine, long maxWeight) {
     this.engine = engine;
-    this.entries =
-        Caffeine.newBuilder()
-            .maximumWeight(maxWeight)
-            .weigher((StoreKey key, Held<T> held) -> held.weight)
-            .executor(Runnable::run)
-            .build();
+    this.entries = new LruMap<>(maxWeight, Held::weight);
   }
 
   @Nullable T get(StoreKey key) {
-    Held<T> held = entries.getIfPresent(key);
+    Held<T> held = entries.get(key);
     return held == null || isExpired(held) ? null : held.value;
   }
 
@@ -43,14 +37,11 @@ final class ExpiringMap<T> {
   }
 
   void remove(StoreKey key) {
-    // Every fill comes here, and looking is much cheaper than removing.
-    if (entries.asMap().containsKey(key)) {
-      entries.invalidate(key);
-    }
+    entries.remove(key);
   }
 
   void clear() {
-    entries.invalidateAll();
+    entries.clear();
   }
 
   private boolean isExpired(Held<T> held) {
@@ -64,9 +55,9 @@ final class ExpiringMap<T> {
   }
 
   private void sweep() {
-    entries.asMap().values().removeIf(this::isExpired);
+    entries.removeIf(this::isExpired);
     sweeping.set(false);
-    if (!entries.asMap().isEmpty() && !engine.isClosed()) {
+    if (!entries.isEmpty() && !engine.isClosed()) {
       scheduleSweep();
     }
   }

@@ -40,6 +40,9 @@ public record CacheParts<K, V>(
     KeySpace space = new KeySpace(config);
     EntryCoder<V> coder = new EntryCoder<>(config);
     Duration lag = config.tagLag();
+    if (lag != null || config.nearMaximum() > 0) {
+      requireCaffeine(config.name());
+    }
     Barriers barriers =
         lag == null
             ? null
@@ -67,6 +70,19 @@ public record CacheParts<K, V>(
         new LocalState<>(engine, config, events, space.prefix(), barriers),
         new EarlyRefresh(engine.env(), engine.events(), config),
         limiter);
+  }
+
+  /** The artifact for adopted caches leaves it out. */
+  private static void requireCaffeine(String cache) {
+    try {
+      Class.forName("com.github.benmanes.caffeine.cache.Caffeine");
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException(
+          "the tags or near cache of cache "
+              + cache
+              + " need com.github.ben-manes.caffeine:caffeine: add that dependency",
+          e);
+    }
   }
 
   /** Whether a caller must be able to leave its own load, which therefore runs on the executor. */

@@ -6,6 +6,7 @@ package dev.paddock.internal.load;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
+import dev.paddock.internal.LruMap;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.load.LoadNote.Phase;
 import dev.paddock.spi.StoreKey;
@@ -27,6 +28,7 @@ public final class WaitPolicy {
   static final int MAX_AWAITED_LOADS = 2;
 
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final int MAX_KEYS = 1_024;
   private static final long SECOND_MILLIS = 1_000;
   private static final long NO_HISTORY_MILLIS = 5_000;
   private static final long JITTER_MILLIS = 10;
@@ -47,10 +49,10 @@ public final class WaitPolicy {
   private final Map<List<Object>, Long> warnings = new ConcurrentHashMap<>();
 
   /** The last load time of keys that were hedged in vain. */
-  private final RecentKeys slowKeys = new RecentKeys();
+  private final LruMap<StoreKey, Long> slowKeys = new LruMap<>(MAX_KEYS);
 
   /** Until when each key is bypassed. */
-  private final RecentKeys bypassed = new RecentKeys();
+  private final LruMap<StoreKey, Long> bypassed = new LruMap<>(MAX_KEYS);
 
   private volatile long lastBypassEndsNanos;
   private volatile boolean seenConnection;

@@ -4,10 +4,9 @@
  */
 package dev.paddock.internal.store;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.LruMap;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -29,7 +28,7 @@ public final class DroppedKeys {
 
   /** Times are in nanoseconds since {@code originNanos}; 0 means never. */
   private record Table(
-      AtomicLongArray drops, Cache<StoreKey, Long> requeued, Predicate<StoreKey> requeue) {}
+      AtomicLongArray drops, LruMap<StoreKey, Long> requeued, Predicate<StoreKey> requeue) {}
 
   private final Gateway gateway;
   private final long originNanos;
@@ -54,10 +53,7 @@ public final class DroppedKeys {
     while ((current = table.get()) == null) {
       table.compareAndSet(
           null,
-          new Table(
-              new AtomicLongArray(1 << STRIPE_BITS),
-              Caffeine.newBuilder().maximumSize(MAX_REQUEUED).executor(Runnable::run).build(),
-              requeue));
+          new Table(new AtomicLongArray(1 << STRIPE_BITS), new LruMap<>(MAX_REQUEUED), requeue));
     }
     current.drops.accumulateAndGet(stripe(key), now(), Math::max);
   }
@@ -71,7 +67,7 @@ public final class DroppedKeys {
     }
     if (entry.loadStartMillis() == 0) {
       // An adopted value has no load time, so its key is invalidated once instead.
-      Long requeuedAt = current.requeued.getIfPresent(key);
+      Long requeuedAt = current.requeued.get(key);
       if (requeuedAt != null && requeuedAt > droppedAt) {
         return sinceNanos - originNanos <= requeuedAt;
       }

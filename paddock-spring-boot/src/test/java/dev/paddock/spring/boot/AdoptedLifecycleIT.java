@@ -19,11 +19,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -109,6 +111,23 @@ final class AdoptedLifecycleIT {
 
       assertThat(keysDuringLoad).isEqualTo("0");
       eventually(() -> app.cache("books").get("1") != null);
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void redisThatHangsFromTheStart_doesNotHoldUpTheShutdown() {
+    redis.pause();
+    try {
+      Instance app =
+          new Instance(
+              redis.port(), ADOPTED, "spring.data.redis.timeout=1h", "paddock.connect-timeout=1s");
+
+      var closing = CompletableFuture.runAsync(app::close);
+
+      eventually(closing::isDone);
+    } finally {
+      redis.resume();
     }
   }
 

@@ -4,14 +4,15 @@
  */
 package dev.paddock.spring.boot.internal.adopt;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.cache.Cache;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
  * Finds the properties of a cache that its manager renames, as tenant managers do. Only an
@@ -22,19 +23,9 @@ public final class CacheNames {
   private static final int MAX_NAMES = 10_000;
 
   private final Set<String> configured;
-  private final Map<String, String> declared =
-      Caffeine.newBuilder()
-          .executor(Runnable::run)
-          .maximumSize(MAX_NAMES)
-          .<String, String>build()
-          .asMap();
+  private final Map<String, String> declared = new ConcurrentHashMap<>();
   private final Map<Cache, String> decorated =
-      Caffeine.newBuilder()
-          .executor(Runnable::run)
-          .weakKeys()
-          .maximumSize(MAX_NAMES)
-          .<Cache, String>build()
-          .asMap();
+      new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
 
   CacheNames(Set<String> configured) {
     this.configured = configured;
@@ -50,7 +41,10 @@ public final class CacheNames {
       Cache cache = resolved.next();
       if (configured.contains(name)) {
         String actual = nameInRedis(cache);
-        if (!configured.contains(actual)) {
+        if (!configured.contains(actual) && !declared.containsKey(actual)) {
+          if (declared.size() >= MAX_NAMES) {
+            declared.clear();
+          }
           declared.putIfAbsent(actual, name);
         }
       }

@@ -56,6 +56,8 @@ public final class FactoryRoute {
   private final Map<ByteBuffer, CompletableFuture<?>> lastOnPool = new ConcurrentHashMap<>();
   private final AtomicInteger blockedCallers = new AtomicInteger();
   private final FactorySubscriptions subscriptions;
+  private final Set<Thread> connecting = ConcurrentHashMap.newKeySet();
+  private volatile boolean abandoned;
   private volatile boolean reactive;
   private volatile boolean hasReplied;
   private volatile long lastReplyNanos = System.nanoTime();
@@ -77,6 +79,36 @@ public final class FactoryRoute {
   /** A stopped application must hold no connection, or it cannot be checkpointed. */
   public void setPaused(boolean paused) {
     subscriptions.setPaused(paused);
+    abandoned &= paused;
+  }
+
+  /**
+   * Gives up if Redis has never answered. A thread that is connecting holds the factory's lock for
+   * the client's whole timeout, and the factory needs that lock to stop.
+   */
+  public void abandonConnecting() {
+    if (!hasReplied) {
+      abandoned = true;
+      connecting.forEach(Thread::interrupt);
+    }
+  }
+
+  /** Runs a task of the pool. */
+  private void runUnlessAbandoned(Command<?> command, Runnable send) {
+    if (hasReplied) {
+      send.run();
+      return;
+    }
+    connecting.add(Thread.currentThread());
+    try {
+      if (abandoned) {
+        command.end(null, new StoreException("the application is stopping", null, false));
+      } else {
+        send.run();
+      }
+    } finally {
+      connecting.remove(Thread.currentThread());
+    }
   }
 
   /** Notes that the application's cache writes in the background. */
@@ -259,10 +291,10 @@ public final class FactoryRoute {
     void sendOnPool() {
       try {
         if (isReactive()) {
-          workers.execute(this::subscribe);
+          workers.execute(() -> runUnlessAbandoned(this, this::subscribe));
         } else {
           CompletableFuture<?> previous = key == null ? null : lastOnPool.put(key, ended);
-          workers.execute(() -> sendBlocking(previous));
+          workers.execute(() -> runUnlessAbandoned(this, () -> sendBlocking(previous)));
         }
       } catch (RejectedExecutionException e) {
         end(null, new StoreException("the Redis command queue is full or closed", null, false));

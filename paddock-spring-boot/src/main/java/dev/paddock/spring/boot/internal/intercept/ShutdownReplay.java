@@ -73,6 +73,7 @@ public final class ShutdownReplay implements SmartLifecycle {
     // Each queue logs what it still holds when it is closed.
     Workers.awaitQuietly(CompletableFuture.allOf(usual, CompletableFuture.allOf(spares)), LIMIT);
     closers.forEach(Runnable::run);
+    Protection.adoptedStores(beans).forEach(store -> store.route().abandonConnecting());
   }
 
   private static CompletableFuture<@Nullable Object> flush(Paddock engine) {

@@ -1,0 +1,100 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal;
+
+import dev.paddock.spi.ShortLock;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bounded map that drops its least recently used entries. It is thread-safe, and free of locks
+ * while empty. Adopted caches use it because they must work without Caffeine.
+ */
+public final class LruMap<K, V> {
+  private final ShortLock lock = new ShortLock();
+  private final Map<K, V> entries = new LinkedHashMap<>(0, 0.75f, true);
+  private final long maxWeight;
+  private final ToIntFunction<V> weigher;
+  private long weight;
+  private volatile boolean empty = true;
+
+  public LruMap(int maxSize) {
+    this(maxSize, value -> 1);
+  }
+
+  public LruMap(long maxWeight, ToIntFunction<V> weigher) {
+    this.maxWeight = maxWeight;
+    this.weigher = weigher;
+  }
+
+  public boolean isEmpty() {
+    return empty;
+  }
+
+  public @Nullable V get(K key) {
+    if (empty) {
+      return null;
+    }
+    lock.lock();
+    try {
+      return entries.get(key);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** A value that exceeds the whole bound only removes the key's previous value. */
+  public void put(K key, V value) {
+    change(
+        () -> {
+          subtract(entries.remove(key));
+          if (weigher.applyAsInt(value) <= maxWeight) {
+            entries.put(key, value);
+            weight += weigher.applyAsInt(value);
+          }
+          Iterator<V> oldestFirst = entries.values().iterator();
+          while (weight > maxWeight) {
+            subtract(oldestFirst.next());
+            oldestFirst.remove();
+          }
+        });
+  }
+
+  public void remove(K key) {
+    if (!empty) {
+      change(() -> subtract(entries.remove(key)));
+    }
+  }
+
+  public void removeIf(Predicate<V> test) {
+    change(
+        () -> {
+          entries.values().removeIf(test);
+          weight = entries.values().stream().mapToLong(weigher::applyAsInt).sum();
+        });
+  }
+
+  public void clear() {
+    removeIf(value -> true);
+  }
+
+  private void subtract(@Nullable V removed) {
+    weight -= removed == null ? 0 : weigher.applyAsInt(removed);
+  }
+
+  private void change(Runnable change) {
+    lock.lock();
+    try {
+      change.run();
+      empty = entries.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+}
