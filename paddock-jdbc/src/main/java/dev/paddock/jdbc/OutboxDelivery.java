@@ -55,10 +55,40 @@ final class OutboxDelivery {
     return taken;
   }
 
+  /** Gives each row of a transaction the payload of its key's last row, which may keep a put. */
+  List<OutboxRow> lastOfEachKey(List<OutboxRow> rows) {
+    if (rows.size() < 2 || !(handler instanceof DeliveryRoute route)) {
+      return rows;
+    }
+    List<OutboxRow> result = new ArrayList<>(rows);
+    Map<Object, OutboxRow> last = new HashMap<>();
+    for (int i = rows.size() - 1; i >= 0; i--) {
+      OutboxRow row = rows.get(i);
+      OutboxMessage message = OutboxMessage.decode(row);
+      Object key = route.keyOf(message.invalidation(), message.custom());
+      OutboxRow later = key == null ? null : last.putIfAbsent(key, row);
+      if (later != null) {
+        result.set(
+            i, new OutboxRow(row.id(), later.cache(), later.payload(), row.state(), row.dueAt()));
+      }
+    }
+    return result;
+  }
+
   /**
    * Sends one batch, equal rows only once, and returns how many rows were confirmed. Never fails.
    */
   CompletableFuture<Integer> deliver(List<OutboxRow> rows, long writer) {
+    return handler instanceof DeliveryRoute route
+        ? route.admit(() -> sendAll(rows, writer))
+        : sendAll(rows, writer);
+  }
+
+  private boolean isStopped() {
+    return handler instanceof DeliveryRoute route && route.isStopped();
+  }
+
+  private CompletableFuture<Integer> sendAll(List<OutboxRow> rows, long writer) {
     Outbox.CustomHandler via = handlerOf(writer);
     Map<ByteBuffer, CompletableFuture<Generation>> sent = new HashMap<>();
     AtomicInteger confirmed = new AtomicInteger();
@@ -78,7 +108,10 @@ final class OutboxDelivery {
                     } else {
                       failures.increment();
                       log.warn(
-                          "cannot deliver an invalidation and will retry", describe(row, error));
+                          isStopped()
+                              ? "is stopping and leaves an invalidation to the next relay"
+                              : "cannot deliver an invalidation and will retry",
+                          describe(row, error));
                     }
                   });
     }
@@ -94,7 +127,7 @@ final class OutboxDelivery {
                     .generation(message.invalidation(), message.custom() != null))
         .<@Nullable Generation>handle(
             (generation, error) -> {
-              if (error != null) {
+              if (error != null && !isStopped()) {
                 log.warn(
                     "cannot check Redis for lost writes and keeps its rows", describe(row, error));
               }

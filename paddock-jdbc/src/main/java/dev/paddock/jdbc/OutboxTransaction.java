@@ -173,7 +173,7 @@ public final class OutboxTransaction {
     committed.addAll(unwritten);
     boolean complete = !overflowed;
     reset();
-    return deliver(committed, Thread.currentThread().getId())
+    return deliver(relay.delivery.lastOfEachKey(committed), Thread.currentThread().getId())
         .thenApply(confirmed -> complete && confirmed == committed.size());
   }
 

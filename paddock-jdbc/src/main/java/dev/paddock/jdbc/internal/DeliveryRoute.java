@@ -7,7 +7,9 @@ package dev.paddock.jdbc.internal;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A custom handler that also decides how all other rows reach Redis. */
@@ -26,6 +28,24 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
    * @param writer the id of the thread that has committed the row, or {@link #RELAY}
    */
   CompletionStage<?> announce(Invalidation invalidation, byte @Nullable [] custom, long writer);
+
+  /**
+   * Names the one key of a row, or returns null. A writer sends only the last of its transaction's
+   * rows with equal names.
+   */
+  default @Nullable Object keyOf(Invalidation invalidation, byte @Nullable [] custom) {
+    return null;
+  }
+
+  /** Starts a batch and returns its number of confirmed rows, or leaves it to a later relay. */
+  default CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
+    return batch.get();
+  }
+
+  /** Whether the application is stopping, so that Redis is expected to be out of reach. */
+  default boolean isStopped() {
+    return false;
+  }
 
   /** Returns the route for a relay's next batch: this one, or always the same other one. */
   DeliveryRoute forRelay();
