@@ -8,6 +8,7 @@ import static dev.paddock.spring.boot.Instance.eventually;
 import static dev.paddock.spring.boot.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.HotKeys;
 import dev.paddock.jdbc.Outbox;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -50,6 +52,7 @@ import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -60,6 +63,7 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 /** The outbox behind unchanged cache annotations, on H2. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -369,6 +373,57 @@ final class OutboxIT {
       redis.resume();
     }
     assertThat(write.join()).isNull();
+  }
+
+  @Tag("ci")
+  @ParameterizedTest
+  @ValueSource(strings = {"adopted", "aware"})
+  void frozenRedis_backgroundPutsHoldNoConnection_andKeepTheirOrder(String mode) throws Exception {
+    assumeTrue(
+        ClassUtils.hasAtLeastOneMethodWithName(RedisCacheWriter.class, "evict"),
+        "Spring Data Redis 3 waits for its puts");
+    Instance app =
+        start(mode, true, "paddock.outbox.poll-interval=1m", "paddock.command-timeout=1m");
+    Editor editor = app.context.getBean(Editor.class);
+    editor.uncached(() -> editor.put("warm", () -> {}));
+    eventually(() -> app.cache("forms").get("warm") != null);
+    CountDownLatch released = new CountDownLatch(1);
+    redis.pause();
+    CompletableFuture<Boolean> evicted =
+        later(
+            () -> {
+              for (String id : List.of("first", "kept", "evicted")) {
+                inTransaction(() -> editor.put(id, () -> {}));
+              }
+              app.cache("forms").evict("evicted");
+              released.countDown();
+              return app.cache("forms").get("evicted") == null;
+            });
+    try {
+      assertThat(released.await(20, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      redis.resume();
+    }
+    assertThat(evicted.join()).isTrue();
+    eventually(() -> "new".equals(app.cache("forms").get("kept", String.class)));
+    assertThat(app.cache("forms").get("evicted")).isNull();
+  }
+
+  @Test
+  void stoppedApplication_leavesItsRowsToTheRelay_withoutFailures() throws SQLException {
+    Instance app = start("adopted", true, "paddock.outbox.poll-interval=20ms");
+    Outboxes outboxes = app.context.getBean(Outboxes.class);
+    beforeCommit = () -> cacheOld(app, "k");
+    outboxes.stop();
+
+    app.context.getBean(Editor.class).uncached(() -> app.cache("k").evict("k"));
+
+    assertThat(value(app, "k")).isEqualTo("old");
+    outboxes.start();
+    eventually(() -> value(app, "k") == null);
+    assertThat(Outboxes.states(app.context.getBeanFactory()).values())
+        .singleElement()
+        .satisfies(state -> assertThat(state.failures()).isZero());
   }
 
   @Test

@@ -259,6 +259,91 @@ final class OutboxLateValuesIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"native", "adopted"})
+  void lastPutOfATransaction_isStored_unlessItIsRolledBack(String mode) throws SQLException {
+    Instance app = start(mode);
+    Prices prices = app.context.getBean(Prices.class);
+    TransactionTemplate transaction = new TransactionTemplate(manager);
+
+    transaction.executeWithoutResult(
+        status -> {
+          prices.change("evicted");
+          prices.replace("evicted", "last", () -> {});
+          prices.replace("twice", "first", () -> {});
+          prices.replace("twice", "last", () -> {});
+          prices.replace("gone", "first", () -> {});
+          prices.change("gone");
+          if (mode.equals("adopted")) {
+            Object savepoint = status.createSavepoint();
+            prices.replace("savepoint", "undone", () -> {});
+            status.rollbackToSavepoint(savepoint);
+          }
+        });
+    assertThat(cached(app, "gone")).isNull();
+    assertThat(cached(app, "evicted")).isEqualTo("last");
+    assertThat(cached(app, "twice")).isEqualTo("last");
+    assertThat(cached(app, "savepoint")).isNull();
+
+    transaction.executeWithoutResult(
+        status -> {
+          prices.replace("rollback", "undone", () -> {});
+          status.setRollbackOnly();
+        });
+    assertThat(cached(app, "rollback")).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"native", "adopted"})
+  void snapshot_seesEvictionsWithoutARow_alsoInPutIfAbsent(String mode) throws SQLException {
+    Instance app = start(mode);
+    Prices prices = app.context.getBean(Prices.class);
+    var cache = app.cache("prices");
+
+    inSnapshot(
+        manager,
+        () -> {
+          elsewhere(
+              () -> {
+                prices.change("absent");
+                cache.evict("outside");
+                new TransactionTemplate(manager)
+                    .executeWithoutResult(
+                        status -> afterCommit(() -> cache.evict("callback")).run());
+              });
+          prices.find("outside", "old");
+          prices.find("callback", "old");
+          assertThat(cache.putIfAbsent("absent", "old")).isNull();
+          assertThat(cache.putIfAbsent("untouched", "kept")).isNull();
+        });
+
+    for (String id : List.of("outside", "callback", "absent")) {
+      assertThat(prices.find(id, "new")).as(id).isEqualTo("new");
+    }
+    assertThat(cached(app, "untouched")).isEqualTo("kept");
+  }
+
+  @Tag("ci")
+  @ParameterizedTest
+  @ValueSource(strings = {"native", "aware"})
+  void cachePut_afterTheThreadsOwnInnerCommit_isNotStored(String mode) throws SQLException {
+    Instance app = start(mode);
+    Prices prices = app.context.getBean(Prices.class);
+    TransactionTemplate inner = new TransactionTemplate(manager);
+    inner.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
+
+    new TransactionTemplate(manager)
+        .executeWithoutResult(
+            status -> {
+              inner.executeWithoutResult(each -> prices.change("k"));
+              app.cache("prices").put("k", "old");
+              app.cache("prices").put("untouched", "kept");
+            });
+
+    eventually(() -> "kept".equals(cached(app, "untouched")));
+    assertThat(prices.find("k", "new")).isEqualTo("new");
+  }
+
   @Test
   void putThatIsDelayedPastADelivery_isUndone() throws Exception {
     try (ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {

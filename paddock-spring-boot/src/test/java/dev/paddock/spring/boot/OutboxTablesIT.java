@@ -161,6 +161,40 @@ final class OutboxTablesIT {
   }
 
   @Test
+  void targetThatTakesNoRows_getsNone_andOneWarning(CapturedOutput output) throws SQLException {
+    DriverManagerDataSource primary = database();
+    DriverManagerDataSource copy = database();
+    new JdbcTemplate(copy)
+        .execute("CREATE USER reader PASSWORD ''; GRANT SELECT ON paddock_outbox TO reader");
+    DataSource replica = new DriverManagerDataSource(copy.getUrl().split(";", -1)[0], "reader", "");
+    DataSource bare = database();
+    new JdbcTemplate(bare).execute("DROP TABLE paddock_outbox");
+    AbstractRoutingDataSource routing =
+        new AbstractRoutingDataSource() {
+          @Override
+          protected Object determineCurrentLookupKey() {
+            return tenant.get();
+          }
+        };
+    routing.setTargetDataSources(Map.of("primary", primary, "replica", replica, "bare", bare));
+    routing.afterPropertiesSet();
+    Instance app = start(routing, routing);
+    assertThat(output)
+        .contains("finds no table paddock_outbox in main.bare")
+        .doesNotContain("main.replica");
+
+    for (String id : List.of("replica", "bare")) {
+      tenant.set(id);
+      redis.console().command("SET", "prices::" + id, "old");
+      app.context.getBean(Writer.class).change(id);
+      awaitEviction(id);
+    }
+
+    assertThat(StringUtils.countOccurrencesOf(output.getAll(), "The outbox has no row")).isOne();
+    assertThat(output).contains("its database is read-only").doesNotContain("has written rows");
+  }
+
+  @Test
   void tenantSchema_isRelayedOnceWrittenToOrListed_andOtherwiseReported(CapturedOutput output)
       throws SQLException {
     DataSource database = database();

@@ -8,9 +8,11 @@ import dev.paddock.jdbc.OutboxTransaction;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The deliveries that this thread's commits have started.
@@ -21,17 +23,44 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboxDeliveries {
   private static final long MAX_WAIT_SECONDS = 30;
-  private static final ThreadLocal<@Nullable CompletableFuture<?>> STARTED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable OutboxDeliveries> STARTED = new ThreadLocal<>();
+
+  private volatile CompletableFuture<?> deliveries = CompletableFuture.allOf();
+  private CompletableFuture<?> followers = CompletableFuture.allOf();
 
   private OutboxDeliveries() {}
 
   /** Starts delivering the rows of committed transactions, without blocking. */
   public static void start(Collection<OutboxTransaction> committed) {
     for (OutboxTransaction transaction : committed) {
-      CompletableFuture<?> earlier = STARTED.get();
-      CompletableFuture<?> delivery = transaction.afterCommitAsync();
-      STARTED.set(earlier == null ? delivery : CompletableFuture.allOf(earlier, delivery));
+      OutboxDeliveries started = STARTED.get();
+      if (started == null) {
+        started = new OutboxDeliveries();
+        STARTED.set(started);
+      }
+      started.deliveries =
+          CompletableFuture.allOf(started.deliveries, transaction.afterCommitAsync());
     }
+  }
+
+  /** Returns the deliveries if waiting for them could hold a connection, and otherwise waits. */
+  public static @Nullable OutboxDeliveries awaitUnlessInTransaction() {
+    OutboxDeliveries started = STARTED.get();
+    if (started != null
+        && (TransactionSynchronizationManager.isSynchronizationActive()
+            || !TransactionSynchronizationManager.getResourceMap().isEmpty())) {
+      return started.deliveries.isDone() ? null : started;
+    }
+    await();
+    return null;
+  }
+
+  /** Runs a write once the deliveries have ended. {@link #await} then waits for that too. */
+  public void follow(Runnable write, Executor executor) {
+    // The second look covers the write's own transaction, if that has committed meanwhile.
+    followers =
+        CompletableFuture.allOf(
+            followers, deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));
   }
 
   public static boolean anyStarted() {
@@ -40,13 +69,14 @@ public final class OutboxDeliveries {
 
   /** Keeps a delivery from evicting the next put, and the next read from preceding a delivery. */
   public static void await() {
-    CompletableFuture<?> started = STARTED.get();
+    OutboxDeliveries started = STARTED.get();
     if (started == null) {
       return;
     }
     STARTED.remove();
     try {
-      started.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+      CompletableFuture.allOf(started.deliveries, started.followers)
+          .get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal;
 import dev.paddock.Cache;
 import dev.paddock.jdbc.OutboxTransaction;
 import java.sql.SQLException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Adds a row to the outbox if the calling thread is in a transaction that can take one. */
@@ -19,6 +20,19 @@ public interface OutboxRecorder {
   }
 
   void record(Row row);
+
+  /**
+   * As {@link #record}. An eviction that has no row still enters the change log.
+   *
+   * @param key supplies the key, or is null for a clear
+   */
+  default void recordEviction(
+      String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
+    record(row);
+  }
+
+  /** Runs a step, which must not block, if what this thread's transaction does now is undone. */
+  default void onRollback(Runnable step) {}
 
   /** Whether the following methods work. Without an outbox or its change log, they return null. */
   default boolean checksValues() {

@@ -48,6 +48,8 @@ public final class AdoptedOutbox {
   private final Set<WriterBinding> customWriters =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
+  final HeldPuts heldPuts = new HeldPuts();
+
   private volatile @Nullable WriterBinding standardWriter;
   private volatile OutboxRecorder recorder = OutboxRecorder.NONE;
 
@@ -80,7 +82,10 @@ public final class AdoptedOutbox {
   }
 
   void recordEviction(AdoptedCache cache, KeyRange range, boolean direct) {
-    recorder.record(
+    recorder.recordEviction(
+        cache.name(),
+        cache.engine(),
+        range.isPattern() ? null : range::bytes,
         rows -> {
           if (direct && !range.isPattern()) {
             rows.invalidate(cache.engine(), range.bytes());

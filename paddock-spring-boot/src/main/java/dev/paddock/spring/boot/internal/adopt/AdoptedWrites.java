@@ -42,7 +42,12 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, MethodInvocation call)
       throws Throwable {
-    OutboxDeliveries.await();
+    OutboxDeliveries unfinished = null;
+    if (writer.isBackground()) {
+      unfinished = OutboxDeliveries.awaitUnlessInTransaction();
+    } else {
+      OutboxDeliveries.await();
+    }
     if (AdoptedLoad.fills(new AdoptedRead(writer, cache, key), value, ttl)) {
       return null;
     }
@@ -53,12 +58,16 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     AdoptedOutbox outbox = writer.store().outbox();
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       outbox.recordPut(cache, key, value);
+      outbox.recorder().onRollback(() -> evictInBackground(key));
     }
     ValueCheck check = outbox.recorder().checkOfPut(cache.name(), cache.engine(), key);
     if (fill && check == null) {
       return call.proceed();
     }
     Change change = change(KeyRange.key(key), value, writer.deleter(cache.name()));
+    if (!fill) {
+      outbox.heldPuts.drop(change.range());
+    }
     if (!writer.isBackground()) {
       return check == null ? inOrder(change, call) : putChecked(key, change, check, fill, call);
     }
@@ -69,8 +78,17 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         check == null ? store : () -> checked(change, check, fill, store);
     if (fill) {
       var unused = send.get();
-    } else {
+    } else if (unfinished == null) {
       inBackground(() -> cache.writes().put(change, send));
+    } else {
+      inBackground(() -> cache.writes().evict(change(KeyRange.key(key), null, change.deleter())));
+      Change later = new Change(change.range(), value, change.deleter(), List.of());
+      outbox.heldPuts.hold(
+          change.range(),
+          unfinished,
+          cache.coordinator().executor(),
+          () -> cache.writes().put(later, send),
+          () -> undo(change));
     }
     return null;
   }
@@ -127,13 +145,27 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     cache.writes().evict(new Change(put.range(), null, put.deleter(), List.of()));
   }
 
+  private void evictInBackground(byte[] key) {
+    KeyRange range = inEngine(KeyRange.key(key));
+    writer.store().outbox().heldPuts.drop(range);
+    cache.writes().evict(new Change(range, null, writer.deleter(cache.name()), List.of()));
+  }
+
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
     if (!new AdoptedRead(writer, cache, key).settle()) {
       // The old value must not be the answer, so the caller gets the error of deleting it.
       deleteNow(KeyRange.key(key));
     }
-    return call.proceed();
+    Object present = call.proceed();
+    ValueCheck check =
+        present != null
+            ? null
+            : writer.store().outbox().recorder().checkOfLoad(cache.name(), cache.engine(), key);
+    if (check != null && !check.isCurrent().join()) {
+      undo(change(KeyRange.key(key), null, writer.deleter(cache.name())));
+    }
+    return present;
   }
 
   @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
@@ -141,6 +173,7 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     if (WriteIntent.current() == WriteIntent.RECORD) {
       return nothing(call);
     }
+    writer.store().outbox().heldPuts.drop(inEngine(range));
     String name = cache.name();
     if (!writer.isBackground() || call.getMethod().getReturnType() != void.class) {
       Object result = inOrder(change(range, null, writer.deleter(name)), call);
@@ -191,11 +224,12 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   private Change change(KeyRange range, byte @Nullable [] value, Deleter deleter) {
-    KeyRange inEngine =
-        range.isPattern()
-            ? KeyRange.pattern(writer.engineKey(range.bytes()))
-            : KeyRange.key(writer.engineKey(range.bytes()));
-    return new Change(inEngine, value, deleter, AdoptedLoad.ownGrants());
+    return new Change(inEngine(range), value, deleter, AdoptedLoad.ownGrants());
+  }
+
+  private KeyRange inEngine(KeyRange range) {
+    byte[] bytes = writer.engineKey(range.bytes());
+    return range.isPattern() ? KeyRange.pattern(bytes) : KeyRange.key(bytes);
   }
 
   private void inBackground(Runnable write) {

@@ -426,6 +426,9 @@ public final class SpringCache implements Cache, NativeCaching {
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       outbox().record(rows -> rows.invalidate(cache, bound));
+      if (!defers()) {
+        outbox().onRollback(() -> invalidateInBackground(bound));
+      }
     }
     ValueCheck check = outbox().checkOfPut(cache.name(), cache, bound);
     if (defers()) {
@@ -456,12 +459,13 @@ public final class SpringCache implements Cache, NativeCaching {
       cache.put(bound, copy, ttl == null ? policy.options : policy.options.timeToLive(ttl));
       if (check != null) {
         // A put that fails invalidates the key by itself.
-        check.afterPut(
-            () -> {
-              var unused = cache.invalidateAsync(bound);
-            });
+        check.afterPut(() -> invalidateInBackground(bound));
       }
     }
+  }
+
+  private void invalidateInBackground(Object bound) {
+    var unused = cache.invalidateAsync(bound);
   }
 
   /** At once also inside a transaction, as with Spring's other caches: its answer is the point. */
@@ -472,7 +476,8 @@ public final class SpringCache implements Cache, NativeCaching {
     if (value != null) {
       types.expect(value.getClass());
     }
-    CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> null);
+    ValueCheck check = outbox().checkOfLoad(cache.name(), cache, bind(key));
+    CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> check);
     Object found =
         cache.get(
             bind(key),
@@ -588,7 +593,10 @@ public final class SpringCache implements Cache, NativeCaching {
    */
   private boolean onlyRecords(@Nullable Object key) {
     outbox()
-        .record(
+        .recordEviction(
+            cache.name(),
+            cache,
+            key == null ? null : () -> bind(key),
             rows -> {
               String tag = policy.prefixTag.get();
               if (key != null) {

@@ -61,6 +61,18 @@ final class Changes {
         row.range().isPattern() ? ofCache(row.cache()) : subject('K', row.range().bytes()), writer);
   }
 
+  /** Names a key, or without one the whole cache. */
+  ByteBuffer subjectOf(String name, Cache<Object, ?> engine, @Nullable Object key) {
+    return ByteBuffer.wrap(key == null ? ofCache(name) : ofKey(invalidator.ofKey(engine, key)));
+  }
+
+  /** Nobody waits for this record. If it fails, so do the checks of this process. */
+  void recordInBackground(ByteBuffer subject, long writer) {
+    byte[] bytes = new byte[subject.remaining()];
+    subject.get(0, bytes);
+    var unused = log.record(bytes, writer);
+  }
+
   /**
    * Returns the check of a value.
    *

@@ -118,6 +118,14 @@ record Database(String label, DataSource source, String url, String home, Set<St
     return succeeds("UPDATE " + table + " SET state = state WHERE 1 = 0", null);
   }
 
+  boolean canInsert(String table) throws SQLException {
+    return succeeds("INSERT INTO " + table + " SELECT * FROM " + table + " WHERE 1 = 0", null);
+  }
+
+  boolean canRead(String table) throws SQLException {
+    return succeeds("SELECT COUNT(*) FROM " + table + " WHERE 1 = 0", null);
+  }
+
   boolean hasRows(String table, String outbox) throws SQLException {
     return succeeds("SELECT 1 FROM " + table + " WHERE outbox_name = ? LIMIT 1", outbox);
   }

@@ -10,11 +10,13 @@ import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.OutboxRecorder;
 import dev.paddock.spring.boot.internal.ValueCheck;
 import dev.paddock.spring.boot.internal.WriteIntent;
+import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,11 @@ final class JdbcRecorder implements OutboxRecorder {
 
   private static final Log log = Logs.of(JdbcRecorder.class);
   private static final int MAX_WARNINGS = 100;
+  private static final String UNBOUND =
+      "Spring has bound no connection of the outbox's DataSource to it. That happens under JTA,"
+          + " and on a database that paddock.outbox.other-data-sources does not list.";
+  private static final String UNWRITABLE =
+      "its database is read-only, lacks the outbox table, or does not grant INSERT on it.";
 
   private final Relays relays;
   private final List<DataSource> sources;
@@ -48,41 +55,77 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public void record(Row row) {
-    if (relays.isClosed()) {
+    insert(row);
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // The replacement of getId needs Java 19.
+  public void recordEviction(
+      String name, Cache<Object, ?> engine, @Nullable Supplier<Object> key, Row row) {
+    boolean inserted = insert(row);
+    boolean early = WriteIntent.current() == WriteIntent.RECORD;
+    if (inserted != early || !checksValues()) {
       return;
     }
-    boolean covered = false;
-    for (DataSource source :
-        sources.stream().map(JdbcRecorder::bound).filter(Objects::nonNull).distinct().toList()) {
-      OutboxRows rows = OutboxRows.owning(TransactionSynchronizationManager.getResource(source));
-      covered |= rows == null || insert(rows, source, row);
-    }
-    if (!covered && OutboxRows.current() != null) {
-      String name =
-          Objects.toString(
-              TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
-      if (warned.size() < MAX_WARNINGS && warned.add(name)) {
-        log.warn(
-            "The outbox has no row for transaction "
-                + name
-                + ", because Spring has bound no connection of the outbox's DataSource to it. That"
-                + " happens under JTA, and on a database that paddock.outbox.other-data-sources"
-                + " does not list. Its cache changes do not survive a crash.");
-      }
+    ByteBuffer subject = changes.subjectOf(name, engine, key == null ? null : key.get());
+    if (early) {
+      ExpectedEvictions.add(subject);
+    } else if (!ExpectedEvictions.contains(subject)) {
+      changes.recordInBackground(subject, Thread.currentThread().getId());
     }
   }
 
-  private boolean insert(OutboxRows rows, DataSource source, Row row) {
-    try {
-      // Spring releases a bound connection when the transaction ends.
-      Connection connection = DataSourceUtils.getConnection(source);
-      if (connection.getAutoCommit()) {
-        return false;
+  @Override
+  public void onRollback(Runnable step) {
+    OutboxRows rows = OutboxRows.current();
+    if (rows != null) {
+      rows.onRollback(step);
+    }
+  }
+
+  /** Returns whether any database got the row. */
+  private boolean insert(Row row) {
+    if (relays.isClosed()) {
+      return false;
+    }
+    boolean inserted = false;
+    boolean readOnly = false;
+    String reason = UNBOUND;
+    for (DataSource source :
+        sources.stream().map(JdbcRecorder::bound).filter(Objects::nonNull).distinct().toList()) {
+      OutboxRows rows = OutboxRows.owning(TransactionSynchronizationManager.getResource(source));
+      if (rows == null) {
+        readOnly = true;
+        continue;
       }
-      rows.insert(relays, source, connection, row);
-      return true;
-    } catch (SQLException e) {
-      throw rows.fail(e);
+      try {
+        // Spring releases a bound connection when the transaction ends.
+        Connection connection = DataSourceUtils.getConnection(source);
+        if (!connection.getAutoCommit()) {
+          inserted |= rows.insert(relays, source, connection, row);
+          reason = UNWRITABLE;
+        }
+      } catch (SQLException e) {
+        throw rows.fail(e);
+      }
+    }
+    if (!inserted && !readOnly && OutboxRows.current() != null) {
+      warnOfNoRow(reason);
+    }
+    return inserted;
+  }
+
+  private void warnOfNoRow(String reason) {
+    String name =
+        Objects.toString(
+            TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
+    if (warned.size() < MAX_WARNINGS && warned.add(name)) {
+      log.warn(
+          "The outbox has no row for transaction "
+              + name
+              + ", because "
+              + reason
+              + " Its cache changes do not survive a crash.");
     }
   }
 
@@ -116,9 +159,10 @@ final class JdbcRecorder implements OutboxRecorder {
     if (call != null && (began == null || call.startNanos - began < 0)) {
       began = call.startNanos;
     }
-    // A put follows its own commits, but a loaded value may precede them.
+    // A put follows its own commits, but a loaded value may precede them. So may one that
+    // application code has read before an inner transaction.
     long writer =
-        intent == WriteIntent.FILL
+        intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.NOBODY
             : (call == null ? Thread.currentThread() : call.thread).getId();
     return changes.check(

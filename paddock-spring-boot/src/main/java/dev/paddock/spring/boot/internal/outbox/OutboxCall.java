@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.jdbc.OutboxTransaction;
+import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.ResultKind;
@@ -101,9 +102,16 @@ final class OutboxCall {
       return returned;
     } finally {
       CURRENT.set(frame.outer);
+      if (!CacheTransaction.isActive()) {
+        ExpectedEvictions.clear();
+      }
       OutboxDeliveries.start(frame.postponed);
       OutboxRows.awaitDeliveriesIfReleased();
     }
+  }
+
+  static boolean isRunning() {
+    return CURRENT.get() != null;
   }
 
   /** The call whose result this thread is putting. An asynchronous one has returned by then. */

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,11 @@ final class OutboxRows implements TransactionSynchronization {
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
   private final List<Postponed> postponed = new ArrayList<>();
+  private final List<Runnable> rollbackSteps = new ArrayList<>();
+
+  /** How many rollback steps precede each savepoint, if any do. */
+  private final Map<Object, Integer> savepoints = new WeakHashMap<>();
+
   private Map<Destination, OutboxTransaction> target = transactions;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   private @Nullable OutboxRows outer;
@@ -41,6 +48,9 @@ final class OutboxRows implements TransactionSynchronization {
 
   /** Spring still reports an active transaction while it runs the after-commit callbacks. */
   private boolean committed;
+
+  /** Whether a transaction that this one was suspended for has committed rows. */
+  private boolean outdated;
 
   private record Postponed(
       Map<Destination, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
@@ -79,16 +89,28 @@ final class OutboxRows implements TransactionSynchronization {
     return owner == null ? current() : owner.ifWritable();
   }
 
+  /** Whether this thread has committed rows in a new transaction since its current one began. */
+  static boolean hasInnerCommit() {
+    return CacheTransaction.isActive()
+        && TransactionSynchronizationManager.getSynchronizations().stream()
+            .anyMatch(each -> each instanceof OutboxRows rows && rows.outdated);
+  }
+
   private @Nullable OutboxRows ifWritable() {
     return readOnly || committed ? null : this;
   }
 
-  void insert(Relays relays, DataSource source, Connection connection, OutboxRecorder.Row row)
+  /** Returns false if the connection's database is known to take no rows. */
+  boolean insert(Relays relays, DataSource source, Connection connection, OutboxRecorder.Row row)
       throws SQLException {
     Destination destination = new Destination(relays, source);
     OutboxTransaction transaction = target.get(destination);
     if (transaction == null) {
-      transaction = relays.outboxOf(connection).on(connection).deferInserts();
+      Outbox outbox = relays.outboxOf(connection);
+      if (outbox == null) {
+        return false;
+      }
+      transaction = outbox.on(connection).deferInserts();
       target.put(destination, transaction);
     }
     row.insert(transaction);
@@ -96,6 +118,39 @@ final class OutboxRows implements TransactionSynchronization {
       transaction.flush();
     }
     count++;
+    return true;
+  }
+
+  void onRollback(Runnable step) {
+    rollbackSteps.add(step);
+  }
+
+  @Override
+  public void savepoint(Object savepoint) {
+    if (!rollbackSteps.isEmpty()) {
+      savepoints.put(savepoint, rollbackSteps.size());
+    }
+  }
+
+  @Override
+  public void savepointRollback(Object savepoint) {
+    rollBackTo(Math.min(savepoints.getOrDefault(savepoint, 0), rollbackSteps.size()));
+  }
+
+  private void rollBackTo(int kept) {
+    List<Runnable> undone = rollbackSteps.subList(kept, rollbackSteps.size());
+    undone.forEach(Runnable::run);
+    undone.clear();
+  }
+
+  @Override
+  public void afterCompletion(int status) {
+    if (status != STATUS_COMMITTED || !OutboxCall.isRunning()) {
+      ExpectedEvictions.clear();
+    }
+    if (status == STATUS_ROLLED_BACK) {
+      rollBackTo(0);
+    }
   }
 
   /** There, an insert that is rolled back to a savepoint blocks every other writer. */
@@ -184,6 +239,9 @@ final class OutboxRows implements TransactionSynchronization {
   @Override
   public void afterCommit() {
     committed = true;
+    for (OutboxRows each = SUSPENDED.get(); each != null && count > 0; each = each.outer) {
+      each.outdated = true;
+    }
     postponed.forEach(each -> each.rows.values().forEach(each.receiver));
     OutboxDeliveries.start(transactions.values());
   }

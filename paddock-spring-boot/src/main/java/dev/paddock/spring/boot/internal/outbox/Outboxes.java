@@ -43,6 +43,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheAspectSupport;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -50,7 +51,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.DigestUtils;
 
 /** Runs one outbox for Paddock's own cache manager, and one per adopted connection factory. */
-public final class Outboxes implements SmartInitializingSingleton, DisposableBean {
+public final class Outboxes implements SmartInitializingSingleton, SmartLifecycle, DisposableBean {
   public static final String BEAN_NAME = "paddockOutboxes";
 
   private static final Log log = Logs.of(Outboxes.class);
@@ -65,6 +66,8 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
   private final Map<String, Relays> groups = new ConcurrentHashMap<>();
   private final List<SpareDelivery> spares = new CopyOnWriteArrayList<>();
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  private final DeliveryGate gate = new DeliveryGate();
+  private volatile boolean running;
   private volatile boolean closed;
 
   public Outboxes(
@@ -207,7 +210,7 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
           "declare each RedisConnectionFactory as a bean, so that the outbox can tell them apart");
     }
     Changes changes = new Changes(paddock, adopted != null);
-    UsualDelivery route = new UsualDelivery(changes, adopted, spare);
+    UsualDelivery route = new UsualDelivery(changes, adopted, spare, gate);
     Relays relays =
         new Relays(
             name,
@@ -248,6 +251,29 @@ public final class Outboxes implements SmartInitializingSingleton, DisposableBea
     Beans.existing(beans, Outboxes.class)
         .forEach(each -> each.open.forEach((name, outbox) -> states.put(name, outbox.state())));
     return states;
+  }
+
+  /** Just before the last replay of evictions. */
+  @Override
+  public int getPhase() {
+    return 2;
+  }
+
+  @Override
+  public void start() {
+    running = true;
+    gate.start();
+  }
+
+  @Override
+  public void stop() {
+    running = false;
+    gate.stop();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return running;
   }
 
   @Override

@@ -57,6 +57,7 @@ final class Relays {
 
   private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
   private final Set<List<Object>> unwritable = ConcurrentHashMap.newKeySet();
+  private final Set<Location> refusingRows = ConcurrentHashMap.newKeySet();
   private final Set<Location> requested = ConcurrentHashMap.newKeySet();
   private final Set<Object> reported = ConcurrentHashMap.newKeySet();
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
@@ -90,8 +91,11 @@ final class Relays {
     searchLater();
   }
 
-  /** Returns the outbox whose relay sees the rows of a connection, or else any. Never blocks. */
-  Outbox outboxOf(Connection connection) throws SQLException {
+  /**
+   * Returns the outbox whose relay sees the rows of a connection, or else any; null if an insert is
+   * known to fail there. Never blocks.
+   */
+  @Nullable Outbox outboxOf(Connection connection) throws SQLException {
     String url = Database.urlOf(connection);
     List<Database> known =
         databases.values().stream().filter(each -> each.url().equals(url)).toList();
@@ -109,6 +113,9 @@ final class Relays {
     }
     if (requested.size() < 2 * MAX_TABLES && requested.add(location)) {
       inBackground(() -> follow(location));
+    }
+    if (refusingRows.contains(location)) {
+      return null;
     }
     // With the plain name, the row still goes where the connection is.
     Outbox unqualified = plain;
@@ -253,14 +260,25 @@ final class Relays {
       outboxes.put(location, outbox);
       first = first == null ? outbox : first;
       plain = plain == null && table.equals(tables.table) ? outbox : plain;
-    } else if (written) {
+      return;
+    }
+    unwritable.add(List.of(database.source(), location));
+    if (!database.canInsert(table)) {
+      refusingRows.add(location);
+      if (database.schemas().isEmpty() && !database.canRead(table)) {
+        warnOnce(
+            List.of(location, table),
+            "finds no table " + table + " in " + label + ", whose transactions get no rows.");
+      }
+      return;
+    }
+    refusingRows.remove(location);
+    if (written) {
       warnOnce(
           List.of(location),
           "has written rows to "
               + label
               + ", but cannot relay that table, so they are neither redelivered nor deleted.");
-    } else {
-      unwritable.add(List.of(database.source(), location));
     }
   }
 

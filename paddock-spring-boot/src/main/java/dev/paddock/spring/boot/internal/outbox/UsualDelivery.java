@@ -4,11 +4,15 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.adopt.AdoptedOutbox;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Delivers rows through the engine of their caches. */
@@ -17,8 +21,14 @@ final class UsualDelivery implements DeliveryRoute {
   private final Changes changes;
   private final @Nullable AdoptedOutbox adopted;
   private final @Nullable SpareDelivery spare;
+  private final DeliveryGate gate;
 
-  UsualDelivery(Changes changes, @Nullable AdoptedOutbox adopted, @Nullable SpareDelivery spare) {
+  UsualDelivery(
+      Changes changes,
+      @Nullable AdoptedOutbox adopted,
+      @Nullable SpareDelivery spare,
+      DeliveryGate gate) {
+    this.gate = gate;
     this.changes = changes;
     this.adopted = adopted;
     this.spare = spare;
@@ -41,6 +51,30 @@ final class UsualDelivery implements DeliveryRoute {
       throw new IllegalStateException("this outbox has no adopted caches");
     }
     adopted.deliver(AdoptedOutbox.Row.of(payload));
+  }
+
+  @Override
+  public @Nullable Object keyOf(Invalidation invalidation, byte @Nullable [] custom) {
+    if (adopted == null) {
+      return null;
+    }
+    if (custom == null) {
+      return invalidation.kind() == Invalidation.Kind.KEY
+          ? List.of(invalidation.cache(), KeyRange.key(invalidation.subject()))
+          : null;
+    }
+    AdoptedOutbox.Row row = AdoptedOutbox.Row.of(custom);
+    return row.range().isPattern() ? null : List.of(row.cache(), row.range());
+  }
+
+  @Override
+  public CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
+    return gate.admit(batch);
+  }
+
+  @Override
+  public boolean isStopped() {
+    return gate.isStopped();
   }
 
   @Override

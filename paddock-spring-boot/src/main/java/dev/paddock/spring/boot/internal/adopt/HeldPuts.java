@@ -1,0 +1,53 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.adopt;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/**
+ * Background puts that wait, in place of their thread, for deliveries that could evict them. Their
+ * keys have been evicted, so dropping one costs only a miss. A later write of the key drops it.
+ */
+final class HeldPuts {
+  private static final int MAX_HELD = 10_000;
+
+  private final Map<KeyRange, Object> held = new ConcurrentHashMap<>();
+
+  void hold(KeyRange key, OutboxDeliveries until, Executor executor, Runnable put, Runnable undo) {
+    if (held.size() >= MAX_HELD) {
+      return;
+    }
+    Object token = new Object();
+    held.put(key, token);
+    until.follow(
+        () -> {
+          if (!token.equals(held.get(key))) {
+            return;
+          }
+          try {
+            put.run();
+          } finally {
+            if (!held.remove(key, token)) {
+              // A later write may have begun just before the put.
+              undo.run();
+            }
+          }
+        },
+        executor);
+  }
+
+  /** Call it before a write begins. */
+  void drop(KeyRange range) {
+    if (!range.isPattern()) {
+      held.remove(range);
+    } else if (!held.isEmpty()) {
+      held.keySet().removeIf(range.matcher());
+    }
+  }
+}

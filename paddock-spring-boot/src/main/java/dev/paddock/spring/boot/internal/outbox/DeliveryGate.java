@@ -1,0 +1,44 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.spring.boot.internal.Workers;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/** Ends deliveries before Spring stops the connection factories. The rest stays in the table. */
+final class DeliveryGate {
+  private static final Duration STOP_WAIT = Duration.ofSeconds(1);
+
+  private final Map<Object, CompletableFuture<?>> running = new ConcurrentHashMap<>();
+  private volatile boolean stopped;
+
+  CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
+    if (stopped) {
+      return CompletableFuture.completedFuture(0);
+    }
+    CompletableFuture<Integer> confirmed = batch.get();
+    Object id = new Object();
+    running.put(id, confirmed);
+    return confirmed.whenComplete((count, failure) -> running.remove(id));
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  void start() {
+    stopped = false;
+  }
+
+  void stop() {
+    stopped = true;
+    Workers.awaitQuietly(
+        CompletableFuture.allOf(running.values().toArray(CompletableFuture[]::new)), STOP_WAIT);
+  }
+}
