@@ -96,6 +96,7 @@ final class DemoIT {
 
   /** Asserts nothing about throughput or the time to return permits: both depend on the machine. */
   @Test
+  @Tag("full")
   @Tag("any-jdk")
   void demo_coldStart_onlyTheFleetWideLimitProtectsTheSource() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {

@@ -67,6 +67,13 @@ final class AdoptedOutageIT {
     started.forEach(Instance::close);
   }
 
+  private static void assumeBackgroundWrites() {
+    assumeTrue(
+        SpringInternals.writesInBackground(
+            nonLockingRedisCacheWriter(new LettuceConnectionFactory())),
+        "synchronous writes wait for a paused Redis, as they do without Paddock");
+  }
+
   private void lenient(AnnotationConfigApplicationContext context) {
     CacheErrorHandler handler =
         new SimpleCacheErrorHandler() {
@@ -276,9 +283,7 @@ final class AdoptedOutageIT {
   @Tag("ci")
   @Test
   void pausedWrites_doNotCostAMissTheCommandTimeout() {
-    assumeTrue(
-        SpringInternals.writesInBackground(
-            nonLockingRedisCacheWriter(new LettuceConnectionFactory())));
+    assumeBackgroundWrites();
     List<CacheEvent> events = new CopyOnWriteArrayList<>();
     Instance app =
         start(
@@ -298,6 +303,7 @@ final class AdoptedOutageIT {
   @Tag("ci")
   @Test
   void stallThatTheClientRidesOut_failsNoRead() {
+    assumeBackgroundWrites();
     Instance app = start(context -> {}, "paddock.command-timeout=100ms");
     cache(app, Shape.PLAIN, "1");
     redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
