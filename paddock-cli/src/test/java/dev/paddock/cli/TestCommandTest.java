@@ -81,7 +81,9 @@ final class TestCommandTest {
 
     run(0, "--module", name);
 
-    assertThat(home.resolve("target/test-quick.log")).content().contains("-pl tools/paddock-simulation -am");
+    assertThat(home.resolve("target/test-quick.log"))
+        .content()
+        .contains("-pl tools/paddock-simulation -am");
     assertThat(home.resolve("tools/paddock-simulation/target/selected")).exists();
     assertThat(earlier).doesNotExist();
   }
