@@ -29,6 +29,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.redis.serializer.SerializationException;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** An application that caches with Spring's own Redis cache manager, which Paddock adopts. */
 final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
@@ -110,10 +111,19 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
       case "future" -> products.future(key, source).join();
       case "syncFuture" -> products.syncFuture(key, source).join();
       case "withCoolDown" -> products.withCoolDown(key, source);
-      case "withLoadLimit" -> products.withLoadLimit(key, source);
-      case "withLoadLimitAndShortWait" -> products.withLoadLimitAndShortWait(key, source);
+      case "withLoadLimit" -> withEveryPermit(() -> products.withLoadLimit(key, source));
+      case "withLoadLimitAndShortWait" ->
+          withEveryPermit(() -> products.withLoadLimitAndShortWait(key, source));
       default -> throw new IllegalArgumentException(method);
     };
+  }
+
+  /** With a database, one permit is reserved for callers that hold a connection. */
+  private String withEveryPermit(Supplier<String> call) {
+    var database = context.getBeanProvider(JdbcTransactionManager.class).getIfAvailable();
+    return database == null
+        ? call.get()
+        : new TransactionTemplate(database).execute(tx -> call.get());
   }
 
   @Override
