@@ -11,7 +11,7 @@
   <name>${project.artifactId}</name>
   <description>Protects the Redis caches that a Spring Boot application already has, and changes nothing else.</description>
 
-  <!-- Every jar is listed, with nothing transitive: the application brings Spring and its own Redis client. -->
+  <!-- Only Paddock's jars: the application brings Spring and its own Redis client. -->
   <dependencies>
     <dependency>
       <groupId>dev.paddock</groupId>
@@ -23,23 +23,18 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <dependency>
-      <groupId>dev.paddock</groupId>
-      <artifactId>paddock-core</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
+    <!-- It brings core. At that depth, Maven prefers the core of another Paddock module, with its Caffeine. -->
     <dependency>
       <groupId>dev.paddock</groupId>
       <artifactId>paddock-redis</artifactId>
       <exclusions>
         <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
+          <groupId>com.github.ben-manes.caffeine</groupId>
+          <artifactId>caffeine</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.jspecify</groupId>
+          <artifactId>jspecify</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -11,6 +11,20 @@
   <name>${project.artifactId}</name>
   <description>A marker that switches on Paddock's own cache manager.</description>
 
+  <dependencies>
+    <!-- The manager needs it even where Maven takes core from the adopt artifact, which excludes it. -->
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>caffeine</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+  </dependencies>
+
   <build>
     <plugins>
       <plugin>
