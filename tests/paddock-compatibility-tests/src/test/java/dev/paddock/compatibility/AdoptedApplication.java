@@ -8,6 +8,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.CacheBuilder;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -30,6 +31,7 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.redis.serializer.SerializationException;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 /** An application that caches with Spring's own Redis cache manager, which Paddock adopts. */
 final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
@@ -72,11 +74,11 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
   static SpringApplicationBuilder withoutCacheType(String redisUri) {
     return new SpringApplicationBuilder(Beans.class)
         .web(WebApplicationType.NONE)
+        .properties(strictWaiting())
         .properties(
             "spring.data.redis.url=" + redisUri,
             "spring.cache.redis.time-to-live=1h",
             "paddock.defaults.lease-time=5m",
-            "paddock.defaults.adaptive-waiting=false",
             "paddock.defaults.max-load-time=1h",
             "paddock.caches.cooling.cool-down=1h",
             "paddock.load-limits.database.permits=2",
@@ -84,6 +86,13 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
             "paddock.caches.limited.load-limit=database",
             "paddock.caches.impatient.load-limit=database",
             "paddock.caches.impatient.max-wait=1s");
+  }
+
+  /** Tests hold loads for as long as they need. The release rejects a property that it lacks. */
+  private static String[] strictWaiting() {
+    return ClassUtils.hasMethod(CacheBuilder.class, "adaptiveWaiting", boolean.class)
+        ? new String[] {"paddock.defaults.adaptive-waiting=false"}
+        : new String[0];
   }
 
   static SpringApplicationBuilder withOutbox(
