@@ -144,7 +144,9 @@ final class Callers<K, V> {
     call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();
     call.waitingSinceNanos = now;
-    if (call.loader instanceof WaitObserver observer) {
+    WaitObserver observer =
+        call.loader instanceof WaitObserver own ? own : call.claimant().observer();
+    if (observer != null) {
       engine.events().guard(observer, () -> call.waitEnds = observer.waitBegins());
     }
     long left =

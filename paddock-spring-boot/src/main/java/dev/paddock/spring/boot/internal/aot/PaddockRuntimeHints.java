@@ -10,6 +10,7 @@ import dev.paddock.spring.boot.internal.Artifacts;
 import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.manager.JsonCodecs;
 import java.util.List;
@@ -74,7 +75,8 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         List.of(Cache.class, CacheAspectSupport.class, AbstractCacheInvoker.class)) {
       hints.reflection().registerType(type, MemberCategory.INVOKE_DECLARED_METHODS);
     }
-    for (String name : List.of(Capabilities.LISTENER, Capabilities.LETTUCE_OPTION)) {
+    for (String name :
+        List.of(Capabilities.LISTENER, Capabilities.LETTUCE_OPTION, CallTrace.TRACER)) {
       hints.reflection().registerTypeIfPresent(loader, name, type -> {});
     }
   }

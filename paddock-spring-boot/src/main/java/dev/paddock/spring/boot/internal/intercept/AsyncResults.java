@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.lang.reflect.Method;
@@ -98,6 +99,11 @@ final class AsyncResults {
                             detached
                                 ? Caller.withoutTransaction(subscriber)
                                 : Context.of(subscriber);
+                        if (innermost != null) {
+                          context =
+                              context.putNonNull(
+                                  CallTrace.CONTEXT_KEY, innermost.trace().loadObservation());
+                        }
                         CompletableFuture<@Nullable Object> running =
                             body.get()
                                 .cast(Object.class)

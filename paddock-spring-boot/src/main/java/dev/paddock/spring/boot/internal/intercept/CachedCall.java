@@ -107,7 +107,7 @@ public final class CachedCall implements CacheOperationInvoker {
       for (Operation operation : operations) {
         vetoable |= operation.hasUnless();
       }
-      caller = new Caller(method, args, vetoable);
+      caller = new Caller(method, args, vetoable, interceptor.protection().captureTrace());
     }
     return caller;
   }

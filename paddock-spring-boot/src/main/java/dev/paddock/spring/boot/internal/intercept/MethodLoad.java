@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Coordinator;
@@ -91,7 +92,8 @@ final class MethodLoad {
   private @Nullable Object get(
       int index, @Nullable SharedLoad outer, Supplier<@Nullable Object> method) {
     if (index == targets.size()) {
-      return onResult(method.get());
+      SharedLoad innermost = requireNonNull(outer);
+      return onResult(innermost.trace().<@Nullable Object>load(innermost.cacheName(), method));
     }
     SharedLoad load = load(targets.get(index), outer);
     Runnable done = Outcome.expect(targets.get(index).entry, caller);
@@ -113,7 +115,11 @@ final class MethodLoad {
       @Nullable SharedLoad outer,
       Function<@Nullable SharedLoad, CompletableFuture<@Nullable Object>> method) {
     if (index == targets.size()) {
-      return method.apply(outer).thenApply(this::onResult);
+      CompletableFuture<@Nullable Object> result =
+          outer == null || targets.isEmpty()
+              ? method.apply(outer)
+              : outer.trace().loadAsync(outer.cacheName(), () -> method.apply(outer));
+      return result.thenApply(this::onResult);
     }
     SharedLoad load = load(targets.get(index), outer);
     Runnable done = Outcome.expect(targets.get(index).entry, caller);

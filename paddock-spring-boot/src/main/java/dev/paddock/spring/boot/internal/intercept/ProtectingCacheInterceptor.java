@@ -117,9 +117,16 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
 
   /** The writer protects this call, unless a decorator splits it into a get and a put. */
   @Override
-  protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> loader) {
+  protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> method) {
     CachedCall call = call();
     SharedLoad outer = SharedLoad.current();
+    Callable<T> loader =
+        () -> {
+          SharedLoad load = SharedLoad.current();
+          return load == null || load == outer
+              ? method.call()
+              : load.trace().<@Nullable T>load(load.cacheName(), () -> callUnchecked(method));
+        };
     WriterRead observed = new WriterRead();
     return observed.<@Nullable T>during(
         () ->

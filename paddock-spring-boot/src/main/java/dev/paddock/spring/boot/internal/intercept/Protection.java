@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
 import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
+import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.CallerContext;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import java.lang.reflect.Method;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
@@ -50,6 +52,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   private final Adoption adoption;
   private final ProtectionSummary summary;
   private final SingletonSupplier<Optional<TaskDecorator>> decorator;
+  private final SingletonSupplier<Supplier<CallTrace>> traces;
   private final Set<Declaration> declared = ConcurrentHashMap.newKeySet();
 
   public Protection(
@@ -58,6 +61,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     this.properties = properties;
     this.adoption = adoption;
     this.summary = new ProtectionSummary(beans, properties, adoption);
+    this.traces = SingletonSupplier.of(() -> CallTrace.source(beans));
     this.decorator =
         SingletonSupplier.of(
             () ->
@@ -93,6 +97,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                           requireNonNull(custom.getCacheOperationSource()))));
     }
     decorator.obtain();
+    traces.obtain();
     summary.start(aspects);
   }
 
@@ -132,6 +137,11 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
 
   CallerContext captureContext() {
     return CallerContext.capture(decorator.obtain().orElse(null));
+  }
+
+  /** Starts the trace of a call that this thread is making. */
+  public CallTrace captureTrace() {
+    return traces.obtain().get();
   }
 
   /** Readies a cache that was resolved for a call, which startup may not have known of. */

@@ -43,6 +43,7 @@ public final class Caller {
   private final boolean vetoable;
   private final boolean mayHaveWritten;
   private final @Nullable Object user;
+  private final CallTrace trace;
 
   /**
    * Describes a call that the current thread is making.
@@ -50,7 +51,7 @@ public final class Caller {
    * @param vetoable whether the method has {@code unless}; only then is the user looked up, which
    *     may load the HTTP session
    */
-  public Caller(Object method, @Nullable Object[] args, boolean vetoable) {
+  public Caller(Object method, @Nullable Object[] args, boolean vetoable, CallTrace trace) {
     this(
         method,
         args,
@@ -62,7 +63,8 @@ public final class Caller {
             && !TransactionSynchronizationManager.isCurrentTransactionReadOnly(),
         SECURITY_CONTEXT == null || !vetoable
             ? null
-            : ReflectionUtils.invokeMethod(SECURITY_CONTEXT, null));
+            : ReflectionUtils.invokeMethod(SECURITY_CONTEXT, null),
+        trace);
   }
 
   private Caller(
@@ -71,13 +73,15 @@ public final class Caller {
       boolean vetoable,
       boolean holdsConnection,
       boolean mayHaveWritten,
-      @Nullable Object user) {
+      @Nullable Object user,
+      CallTrace trace) {
     this.method = method;
     this.args = args;
     this.vetoable = vetoable;
     this.holdsConnection = holdsConnection;
     this.mayHaveWritten = mayHaveWritten;
     this.user = user;
+    this.trace = trace;
   }
 
   /** Runs the interceptor's part of a call, or with null the method itself. */
@@ -95,7 +99,9 @@ public final class Caller {
   /** Describes the {@code sync} call that is asking a cache to load, or else a call by hand. */
   public static Caller current(Object loader) {
     Supplier<Caller> caller = CURRENT.get();
-    return caller != null ? caller.get() : new Caller(Cache.class, new Object[] {loader}, false);
+    return caller != null
+        ? caller.get()
+        : new Caller(Cache.class, new Object[] {loader}, false, CallTrace.NONE);
   }
 
   /** Describes a subscription to the publisher that this call returned. */
@@ -112,7 +118,8 @@ public final class Caller {
         vetoable,
         context.hasKey(TransactionContext.class),
         mayHaveWritten || context.hasKey(TransactionContext.class),
-        subscriber);
+        subscriber,
+        trace.subscribing(context.getOrDefault(CallTrace.CONTEXT_KEY, null)));
   }
 
   public static Context withoutTransaction(ContextView context) {
@@ -143,6 +150,10 @@ public final class Caller {
         false,
         // A transaction that has written holds row locks.
         () -> mayHaveWritten || ContendedLocks.areHeldBy(thread));
+  }
+
+  CallTrace trace() {
+    return trace;
   }
 
   boolean isVetoable() {

@@ -81,6 +81,15 @@ public final class SharedLoad {
     return grants;
   }
 
+  public CallTrace trace() {
+    return caller.trace();
+  }
+
+  /** The engine's name for the cache, of which there is a bounded number. */
+  public String cacheName() {
+    return entry.engine().name();
+  }
+
   public @Nullable Object get(Supplier<@Nullable Object> method) {
     SharedLoad outer = enclosing();
     if (outer != null) {
@@ -248,7 +257,8 @@ public final class SharedLoad {
   }
 
   private Claimant claimant() {
-    Claimant claimant = caller.claimant().afterLoads(awaitedLoads);
+    Claimant claimant =
+        caller.claimant().afterLoads(awaitedLoads).observedBy(trace().waits(cacheName()));
     return sharingFailed ? claimant.afterFailedSharing() : claimant;
   }
 

@@ -1,0 +1,55 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.load;
+
+import dev.paddock.WaitObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ClassUtils;
+
+/** Records one call's load and waits as spans. This class itself records nothing. */
+public class CallTrace {
+  public static final CallTrace NONE = new CallTrace();
+
+  /** The key of the current observation in a Reactor context. */
+  public static final String CONTEXT_KEY = "micrometer.observation";
+
+  public static final String TRACER = "io.micrometer.tracing.Tracer";
+
+  CallTrace() {}
+
+  /** Returns a source of traces, each of which captures the span of the thread that asks for it. */
+  public static Supplier<CallTrace> source(BeanFactory beans) {
+    return ClassUtils.isPresent(TRACER, CallTrace.class.getClassLoader())
+        ? ObservedCall.sourceIn(beans)
+        : () -> NONE;
+  }
+
+  /** Returns the trace of a subscriber, given the observation in its context. */
+  CallTrace subscribing(@Nullable Object observation) {
+    return this;
+  }
+
+  public @Nullable WaitObserver waits(String cache) {
+    return null;
+  }
+
+  public <T extends @Nullable Object> T load(String cache, Supplier<T> method) {
+    return method.get();
+  }
+
+  /** The span is current while the method runs, and ends with its result. */
+  public CompletableFuture<@Nullable Object> loadAsync(
+      String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
+    return method.get();
+  }
+
+  /** The observation of the asynchronous load that has started, for its publisher's context. */
+  public @Nullable Object loadObservation() {
+    return null;
+  }
+}
