@@ -47,8 +47,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
     },
     footer = {
       "",
-      "Paddock and baseline are medians. The ratio is the median over pairs of samples, and min-max"
-          + " is its range, or that of the values if there is no baseline.",
+      "Paddock and baseline are medians. The ratio is the median over pairs of samples. The"
+          + " interval is its 95%% confidence interval, or that of the value if there is no"
+          + " baseline. A target within the interval is unresolved: neither met nor missed.",
       "Exit code: 0 even if a target is missed, 1 if a benchmark failed, 2 for wrong usage."
     },
     subcommands = WorkerCommand.class)
@@ -67,7 +68,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
 
   @Option(
       names = "--quick",
-      description = "fewer and shorter samples: about 11 minutes instead of about 40")
+      description = "fewer and shorter samples: about 14 minutes instead of about 40")
   private boolean quick;
 
   @Option(

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** An SVG bar chart of every ratio that has a target, on a logarithmic axis around the baseline. */
+/** An SVG bar chart of the ratios with a resolved target, on a log axis around the baseline. */
 final class Chart {
   private static final int WIDTH = 860;
   private static final int ROW_HEIGHT = 22;
@@ -46,7 +46,7 @@ final class Chart {
     for (Line line : lines) {
       Target target = line.target();
       Double ratio = line.ratio();
-      if (target != null && target.of() == Target.Of.RATIO && ratio != null) {
+      if (target != null && line.hasVerdict() && target.of() == Target.Of.RATIO && ratio != null) {
         if (!(ratio > 0 && Double.isFinite(ratio))) {
           throw new BenchmarkException(Table.name(line) + " has the invalid ratio " + ratio, null);
         }
@@ -60,7 +60,7 @@ final class Chart {
         "",
         "Paddock relative to its baseline (1×), on a log scale. A vertical mark is the target.");
     chart.panel("Throughput: higher is better", bars, Target.Sense.AT_LEAST);
-    chart.panel("Time: lower is better", bars, Target.Sense.AT_MOST);
+    chart.panel("Time and commands: lower is better", bars, Target.Sense.AT_MOST);
     return String.format(
             Locale.ROOT,
             "<svg xmlns='http://www.w3.org/2000/svg' role='img' viewBox='0 0 %d %d' width='%1$d'>",
@@ -99,7 +99,7 @@ final class Chart {
           Math.max(1, Math.abs(end - x(1))),
           11);
       rect("target", x(bar.target.limit()) - 1, y - 13, 2, 17);
-      text(ratioColumn, "", Table.ratio(bar.line) + "×");
+      text(ratioColumn, "", (bar.line.showsNoDifference() ? "≈1" : Table.ratio(bar.line)) + "×");
       text(
           targetColumn,
           missed ? " class='missed'" : "",

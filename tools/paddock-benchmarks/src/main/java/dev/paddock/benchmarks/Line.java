@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param ratio the median of the pairs' ratios; null without a bound
  * @param min the lowest ratio, or without a bound the lowest value; null if there is one value only
  * @param max the highest
+ * @param interval the confidence interval of that median ratio or value; null where min is
  * @param target what is hoped for; null if the figure is reported only
  */
 record Line(
@@ -31,13 +32,42 @@ record Line(
     @Nullable Double ratio,
     @Nullable Double min,
     @Nullable Double max,
+    @Nullable Interval interval,
     @Nullable Target target) {
 
   boolean missed() {
-    return Boolean.FALSE.equals(reached());
+    return hasVerdict() && Boolean.FALSE.equals(reached());
   }
 
-  /** Tells whether the target is reached; null if there is none. */
+  /** Whether there is a target, and the samples show on which side of it Paddock is. */
+  boolean hasVerdict() {
+    return Boolean.TRUE.equals(resolved());
+  }
+
+  /** Whether the ratio's interval includes 1. */
+  boolean showsNoDifference() {
+    return ratio != null
+        && interval != null
+        && interval.hasWidth()
+        && interval.low() <= 1
+        && interval.high() >= 1;
+  }
+
+  /**
+   * False if the target is a ratio within the interval, whichever side the median is on; null if
+   * there is no target.
+   */
+  @JsonProperty
+  @Nullable Boolean resolved() {
+    if (target == null) {
+      return null;
+    }
+    return target.of() == Target.Of.VALUE
+        || interval == null
+        || target.isReached(interval.low()) == target.isReached(interval.high());
+  }
+
+  /** Whether the median reaches the target; null if there is none. */
   @JsonProperty
   @Nullable Boolean reached() {
     Target hoped = target;

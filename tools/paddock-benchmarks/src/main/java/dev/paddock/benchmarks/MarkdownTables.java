@@ -11,7 +11,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -19,15 +18,23 @@ import java.util.stream.Stream;
 
 /** Formats a run for the documentation. Each result appears on one page. */
 final class MarkdownTables {
+  private static final List<String> COLUMNS =
+      List.of("Benchmark", "Paddock", "Baseline", "Ratio (95% interval)", "Target");
+
   private MarkdownTables() {}
 
   static String performance(Results results) {
     JsonReport run = results.run();
-    List<Line> locks = select(run, Figure.LEASE, Figure.CONTENTION);
+    List<Line> locks = new ArrayList<>(select(run, Figure.LEASE, Figure.CONTENTION));
     List<Line> cache = new ArrayList<>(run.lines());
     cache.removeAll(locks);
     cache.removeAll(select(run, Figure.OUTAGE, Figure.LIBRARIES, Figure.BULK));
-    return summary(results)
+    cache.removeIf(KeyResult::includes);
+    locks.removeIf(KeyResult::includes);
+    return keyResults(run.lines())
+        + "\n"
+        + summary(results)
+        + "\n## Other results\n"
         + "\n![Ratios of Paddock to its baselines, with targets](../"
         + Publication.CHART
         + ")\n"
@@ -69,7 +76,11 @@ final class MarkdownTables {
             Locale.ROOT,
             "Paddock **missed %d of %d targets**.",
             lines.stream().filter(Line::missed).count(),
-            lines.stream().filter(line -> line.target() != null).count()));
+            lines.stream().filter(Line::hasVerdict).count()));
+    long unresolved = lines.stream().filter(line -> Boolean.FALSE.equals(line.resolved())).count();
+    if (unresolved > 0) {
+      text.append(" The samples vary too much to resolve another ").append(unresolved).append('.');
+    }
     List<String> unpublished = new ArrayList<>(Figure.titles());
     unpublished.removeAll(results.figures());
     if (!unpublished.isEmpty()) {
@@ -99,19 +110,18 @@ final class MarkdownTables {
     return run.lines().stream().filter(line -> names.contains(line.figure())).toList();
   }
 
-  private static String list(List<Line> lines) {
-    StringBuilder table =
-        header(List.of("Benchmark", "Paddock", "Baseline", "Ratio (range)", "Target"));
-    for (Line line : lines) {
-      table.append(
-          row(
-              List.of(
-                  Table.name(line),
-                  Table.paddock(line),
-                  Table.baseline(line),
-                  ratio(line),
-                  target(line) + miss(line))));
+  private static String keyResults(List<Line> lines) {
+    StringBuilder table = header(COLUMNS);
+    for (KeyResult result : KeyResult.ALL) {
+      String name = result.description() + " (`" + result.row().figure().title() + "`)";
+      result.in(lines).ifPresent(line -> table.append(row(name, line)));
     }
+    return table.toString();
+  }
+
+  private static String list(List<Line> lines) {
+    StringBuilder table = header(COLUMNS);
+    lines.forEach(line -> table.append(row(Table.name(line), line)));
     return table.toString();
   }
 
@@ -149,14 +159,17 @@ final class MarkdownTables {
     if (line.ratio() == null) {
       return "";
     }
-    return Table.ratio(line)
-        + "×"
-        + (Objects.equals(line.min(), line.max()) ? "" : " (" + Table.range(line) + ")");
+    String interval = Table.interval(line);
+    return (line.showsNoDifference() ? Table.NO_DIFFERENCE : Table.ratio(line) + "×")
+        + (interval.equals("-") ? "" : " (" + interval + ")");
   }
 
   private static String target(Line line) {
     Target target = line.target();
-    return target == null ? "" : target.symbol();
+    if (target == null) {
+      return "";
+    }
+    return line.hasVerdict() ? target.symbol() : Table.UNRESOLVED;
   }
 
   private static String miss(Line line) {
@@ -165,6 +178,16 @@ final class MarkdownTables {
 
   private static StringBuilder header(List<String> titles) {
     return new StringBuilder(row(titles) + "|---".repeat(titles.size()) + "|\n");
+  }
+
+  private static String row(String name, Line line) {
+    return row(
+        List.of(
+            name,
+            Table.paddock(line),
+            Table.baseline(line),
+            ratio(line),
+            target(line) + miss(line)));
   }
 
   private static String row(List<String> cells) {

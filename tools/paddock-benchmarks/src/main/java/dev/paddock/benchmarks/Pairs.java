@@ -43,6 +43,10 @@ final class Pairs {
     return Arrays.stream(ratios()).max().orElseThrow();
   }
 
+  Interval interval() {
+    return Interval.ofMedian(ratios());
+  }
+
   private double[] ratios() {
     double[] ratios = new double[ours.size()];
     for (int i = 0; i < ratios.length; i++) {

@@ -18,24 +18,31 @@ import org.jspecify.annotations.Nullable;
 record Row(Figure figure, String id, String label, String unit, @Nullable Target target) {
   /** The result of paired samples of Paddock and a baseline. */
   Line of(Pairs pairs) {
-    return line(pairs.ours(), pairs.bound(), pairs.ratio(), pairs.minRatio(), pairs.maxRatio());
+    return line(
+        pairs.ours(),
+        pairs.bound(),
+        pairs.ratio(),
+        pairs.minRatio(),
+        pairs.maxRatio(),
+        pairs.interval());
   }
 
   /** The result of samples without a baseline. */
   Line of(double... values) {
     return values.length == 1
-        ? line(values[0], null, null, null, null)
+        ? line(values[0], null, null, null, null, null)
         : line(
             Pairs.median(values),
             null,
             null,
             Pairs.quantile(Double.MIN_VALUE, values),
-            Pairs.quantile(1, values));
+            Pairs.quantile(1, values),
+            Interval.ofMedian(values));
   }
 
   /** Two counts without a ratio, because either may be zero. */
   Line ofCounts(double paddock, double baseline) {
-    return line(paddock, baseline, null, null, null);
+    return line(paddock, baseline, null, null, null, null);
   }
 
   boolean matches(Line line) {
@@ -47,7 +54,9 @@ record Row(Figure figure, String id, String label, String unit, @Nullable Target
       @Nullable Double baseline,
       @Nullable Double ratio,
       @Nullable Double min,
-      @Nullable Double max) {
-    return new Line(figure.title(), id, label, unit, paddock, baseline, ratio, min, max, target);
+      @Nullable Double max,
+      @Nullable Interval interval) {
+    return new Line(
+        figure.title(), id, label, unit, paddock, baseline, ratio, min, max, interval, target);
   }
 }

@@ -11,36 +11,50 @@ import org.jspecify.annotations.Nullable;
 
 /** Draws lines as text. */
 final class Table {
+  static final String NO_DIFFERENCE = "no measurable difference";
+  static final String UNRESOLVED = "unresolved";
+
+  private static final String RULE = "-".repeat(120);
   private static final String LAYOUT = "%-48s %14s %14s %6s %15s  %-13s %s";
 
   private Table() {}
 
+  /** Leads with the key results, if the run has any. Each line appears once. */
   static String draw(List<Line> lines) {
     List<String> text = new ArrayList<>();
     text.add(
         String.format(
-                LAYOUT, "benchmark", "Paddock", "baseline", "ratio", "min-max", "target", "met")
-            .stripTrailing());
+            LAYOUT, "benchmark", "Paddock", "baseline", "ratio", "95% interval", "target", "met"));
+    if (lines.stream().anyMatch(KeyResult::includes)) {
+      text.add(RULE);
+    }
+    for (KeyResult result : KeyResult.ALL) {
+      result.in(lines).ifPresent(line -> text.add(row(result.description(), line)));
+    }
     String figure = "";
     for (Line line : lines) {
+      if (KeyResult.includes(line)) {
+        continue;
+      }
       if (!line.figure().equals(figure)) {
-        text.add("-".repeat(120));
+        text.add(RULE);
         figure = line.figure();
       }
-      Boolean reached = line.reached();
-      text.add(
-          String.format(
-                  LAYOUT,
-                  name(line),
-                  paddock(line),
-                  baseline(line),
-                  ratio(line),
-                  range(line),
-                  line.target() == null ? "-" : line.target().toString(),
-                  reached == null ? "-" : reached ? "yes" : "NO")
-              .stripTrailing());
+      text.add(row(name(line), line));
     }
     return String.join("\n", text) + "\n";
+  }
+
+  private static String row(String name, Line line) {
+    String target = line.target() == null ? "-" : UNRESOLVED;
+    String met = "-";
+    if (line.hasVerdict()) {
+      target = String.valueOf(line.target());
+      met = line.missed() ? "NO" : "yes";
+    }
+    return String.format(
+            LAYOUT, name, paddock(line), baseline(line), ratio(line), interval(line), target, met)
+        + (line.showsNoDifference() ? " (" + NO_DIFFERENCE + ")" : "");
   }
 
   static String name(Line line) {
@@ -57,13 +71,14 @@ final class Table {
         : value(line.bound(), line.unit());
   }
 
-  static String range(Line line) {
-    Double min = line.min();
-    Double max = line.max();
-    if (min == null || max == null) {
+  static String interval(Line line) {
+    Interval interval = line.interval();
+    if (interval == null || !interval.hasWidth()) {
       return "-";
     }
-    return line.ratio() == null ? number(min) + "-" + number(max) : ratio(min) + "-" + ratio(max);
+    return line.ratio() == null
+        ? number(interval.low()) + "-" + number(interval.high())
+        : ratio(interval.low()) + "-" + ratio(interval.high());
   }
 
   /** Adds digits where rounding would make a missed target look met. */

@@ -7,6 +7,7 @@ package dev.paddock.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -44,12 +45,35 @@ final class LineTest {
   }
 
   @Test
+  void target_withinTheInterval_isUnresolvedOnEitherSide() {
+    Line above = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 98, 99));
+    Line below = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 99));
+
+    assertThat(List.of(above, below)).extracting(Line::reached).containsExactly(true, false);
+    assertThat(List.of(above, below)).extracting(Line::resolved).containsOnly(false);
+    assertThat(List.of(above, below)).noneMatch(Line::missed).noneMatch(Line::showsNoDifference);
+    assertThat(Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 94)).missed()).isTrue();
+  }
+
+  @Test
+  void outliers_amongManySamples_hideNeitherADifferenceNorAMiss() {
+    Line line = Rows.SPRING_16.of(PublicationTest.pairs(100, 20, 80, 81, 82, 83, 84, 85, 86, 150));
+
+    assertThat(line.max()).isEqualTo(1.5);
+    assertThat(line.showsNoDifference()).isFalse();
+    assertThat(line.missed()).isTrue();
+  }
+
+  @Test
   void json_ofALine_tellsWhetherTheTargetIsReached() {
     JsonNode json =
         JsonMapper.shared().readTree(Json.write(ratio(96, 100, Target.ratioAtLeast(0.97))));
     assertThat(json.get("figure").asString()).isEqualTo("hit");
     assertThat(json.get("ratio").asDouble()).isEqualTo(0.96);
     assertThat(json.get("reached").asBoolean()).isFalse();
+    assertThat(json.propertyNames())
+        .contains(
+            "what", "label", "unit", "paddock", "bound", "min", "max", "interval", "resolved");
     assertThat(json.get("target").get("limit").asDouble()).isEqualTo(0.97);
   }
 }

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class PairsTest {
   @Test
@@ -49,6 +51,17 @@ final class PairsTest {
     assertThatThrownBy(() -> Pairs.quantile(0, 1)).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> Pairs.quantile(1.1, 1)).isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> Pairs.quantile(0.5)).isInstanceOf(IllegalArgumentException.class);
+  }
+
+  /** The ranks are those of the exact binomial test. */
+  @ParameterizedTest
+  @CsvSource({"1, 1", "3, 1", "8, 1", "9, 2", "12, 3", "15, 4", "40, 14", "100, 40"})
+  void interval_ofTheMedian_leavesOutTheExtremeRanks(int count, int rank) {
+    Pairs pairs = new Pairs();
+    for (int ratio = count; ratio > 0; ratio--) {
+      pairs.add(2 * ratio, 2);
+    }
+    assertThat(pairs.interval()).isEqualTo(new Interval(rank, count + 1 - rank));
   }
 
   @Test

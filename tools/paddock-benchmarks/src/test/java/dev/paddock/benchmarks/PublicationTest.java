@@ -48,6 +48,7 @@ final class PublicationTest {
     set(Rows.SPRING_16, pairs(10_000, 9_481));
     set(LibraryMetric.NEAR_1.row(Way.CAFFEINE), pairs(1000, 700));
     set(Outages.rows(Scale.quickRun(1)).get(6), pairs(1, 7));
+    set(Rows.SPRING_1, pairs(100, 90, 93, 110));
     set(Rows.BULK_COLD, pairs(1, 640));
     lines.replaceAll(line -> Rows.FILLS_RECIPE.matches(line) ? Rows.FILLS_RECIPE.of(8000) : line);
 
@@ -56,14 +57,17 @@ final class PublicationTest {
     assertThat(read(Publication.PERFORMANCE))
         .startsWith("Before\n")
         .endsWith("\nAfter\n")
-        .doesNotContain("obsolete", "Caffeine", "640 ms")
+        .doesNotContain("obsolete", "Caffeine", "640 ms", "| spring: hit, 16 threads")
+        .containsSubsequence("| Spring: loads", "| Lock:", "## Other results", "| hit: 1 thread")
         .contains(
             "`the command`",
             "2 cores (the machine)",
             "missed 4 of",
-            "| herd: wait p50 | 3 ms | 2 ms | 1.50× (1.25-4.00) | ≤1.2× **missed** |",
-            "| spring: hit, 16 threads | 9,481/s | 10,000/s | 0.9481× | ≥0.95× **missed** |",
-            "| lease: uncontended | 1.25 µs | 1 µs | 1.25× | ≤1.25× |",
+            "| Java API: from a load's end to a waiter's answer (`herd`) | 3 ms | 2 ms | 1.50× (1.25-4.00) | ≤1.2× **missed** |",
+            "| Spring: hits, 16 threads (`spring`) | 9,481/s | 10,000/s | 0.9481× | ≥0.95× **missed** |",
+            "| Lock: acquire and release, uncontended (`lease`) | 1.25 µs | 1 µs | 1.25× | ≤1.25× |",
+            "| spring: hit, 1 thread | 93/s | 100/s | no measurable difference (0.90-1.10) | unresolved |",
+            "to resolve another 1.",
             "| fills: polling lock |  | 8,000/s |  |  |",
             "| Metric | Target | frozen | killed | read-only | out of memory |",
             "| failed calls | ≤0 | 0 | 7 **missed** | 0 | 0 |");
@@ -72,7 +76,9 @@ final class PublicationTest {
             "| Metric | Paddock | Caffeine | Spring | Spring locking | Redisson | JetCache |",
             "| near hit, 1 thread | 700/s | 1,000/s<br>0.70×<br>target ≥0.8× **missed** |  |  | 1/s");
     assertThat(read(Publication.BULK)).contains("| cold | 640 ms |");
-    assertThat(read(Publication.CHART)).contains("≤1.2× missed", "≥0.8× missed");
+    assertThat(read(Publication.CHART))
+        .contains("≤1.2× missed", "≥0.8× missed")
+        .doesNotContain("spring: hit, 1 thread");
   }
 
   @Test
@@ -100,7 +106,7 @@ final class PublicationTest {
         .contains(
             "`the command` ran at noon on 2 cores (the machine)",
             "For `spring-miss`, `second` ran at dusk on 8 cores (another machine)",
-            "| spring-miss: miss, 16 threads | 7/s | 14/s | 0.50× | ≥0.8× **missed** |",
+            "| Spring: misses of a 1 ms method, 16 threads (`spring-miss`) | 7/s | 14/s | 0.50× | ≥0.8× **missed** |",
             "| hit: 1 thread | 0.98/s | 1/s | 0.98× | ≥0.98× |");
     assertThat(Json.read(read(Publication.JSON), JsonReport.class).lines()).hasSameSizeAs(complete);
   }

@@ -24,6 +24,13 @@ final class RowsTest {
   }
 
   @Test
+  void keyResults_existInQuickAndFullRuns() {
+    List<Row> key = KeyResult.ALL.stream().map(KeyResult::row).toList();
+    assertThat(rows).containsAll(key);
+    assertThat(Rows.all(Scale.fullRun(1))).containsAll(key);
+  }
+
+  @Test
   void everyBenchmark_hasRowsWithDistinctNames() {
     assertThat(rows).extracting(Row::figure).contains(Figure.values());
     assertThat(rows).extracting(row -> row.figure() + row.id()).doesNotHaveDuplicates();

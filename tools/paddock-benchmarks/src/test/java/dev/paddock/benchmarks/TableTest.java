@@ -24,15 +24,26 @@ final class TableTest {
     assertThat(Table.draw(lines).lines())
         .containsExactly(
             "benchmark                                               Paddock       baseline"
-                + "  ratio         min-max  target        met",
+                + "  ratio    95% interval  target        met",
             rule,
             "hit: 1 thread                                         10,673 /s      10,000 /s"
-                + "   1.07       0.90-1.23  ratio >= 0.97 yes",
+                + "   1.07       0.90-1.23  unresolved    - (no measurable difference)",
             rule,
             "herd: loads                                                   2              -"
                 + "      -               -  <= 1          NO",
             "herd: recipe                                              20 ms              -"
                 + "      -       1.50-30.3  -             -");
+  }
+
+  @Test
+  void keyResults_comeFirstAndOnce_withSpringAtTheTop() {
+    Pairs pairs = PublicationTest.pairs(1, 2);
+    String table =
+        Table.draw(List.of(Rows.HIT_1.of(pairs), Rows.HIT_16.of(pairs), Rows.SPRING_16.of(pairs)));
+
+    assertThat(table)
+        .containsSubsequence("Spring: hits", "Java API: hits", "hit: 1 thread")
+        .doesNotContain("hit: 16 threads", "spring: hit");
   }
 
   @Test

@@ -1,0 +1,41 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One of the few results that a report leads with.
+ *
+ * @param row its definition
+ * @param description what it measures, for a reader who does not know the benchmarks
+ */
+record KeyResult(Row row, String description) {
+  /** These rows are the same in a quick run. */
+  private static final Scale SCALE = Scale.fullRun(1);
+
+  /** Adopted Spring caches come first. */
+  static final List<KeyResult> ALL =
+      List.of(
+          new KeyResult(Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
+          new KeyResult(Rows.SPRING_16, "Spring: hits, 16 threads"),
+          new KeyResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
+          new KeyResult(Rows.OPEN_IN_VIEW, "Spring: requests with open-in-view"),
+          new KeyResult(Rows.HUNG_REDIS_CALL, "Spring: the second herd while Redis hangs"),
+          new KeyResult(Rows.HIT_16, "Java API: hits, against Lettuce's GET"),
+          new KeyResult(Rows.HERD_P50, "Java API: from a load's end to a waiter's answer"),
+          new KeyResult(Rows.LOCK, "Lock: acquire and release, uncontended"),
+          new KeyResult(Rows.lockWait(SCALE), "Lock: longest wait among 16 threads"));
+
+  /** Returns this result of a run, unless its benchmark was left out. */
+  Optional<Line> in(List<Line> lines) {
+    return lines.stream().filter(row::matches).findFirst();
+  }
+
+  static boolean includes(Line line) {
+    return ALL.stream().anyMatch(result -> result.row.matches(line));
+  }
+}
