@@ -6,20 +6,20 @@ package dev.paddock.cli.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
+import java.nio.file.attribute.UserPrincipal;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,7 +31,16 @@ import org.jspecify.annotations.Nullable;
 /** The soak's own database server: PostgreSQL, or H2 for registers if none is installed. */
 final class Database implements AutoCloseable {
   private static final long LIMIT_SECONDS = 60;
-  private static final String POSTGRES_USER = "postgres";
+  private static final String VARIABLE = "PADDOCK_POSTGRES";
+  private static final String INSTALL =
+      "Install it with \"apt-get install postgresql\", \"brew install postgresql\" or"
+          + " \"micromamba install -c conda-forge postgresql\", and if initdb is then neither on the PATH nor in /usr/lib/postgresql, set "
+          + VARIABLE
+          + " to its folder.";
+
+  /** Called {@code nogroup} on Debian and {@code nobody} elsewhere. */
+  private static final int UNPRIVILEGED_GROUP = 65534;
+
   private static final Path DEBIAN = Paths.get("/usr/lib/postgresql");
 
   private final String name;
@@ -71,38 +80,29 @@ final class Database implements AutoCloseable {
     return h2(folder);
   }
 
-  /**
-   * Starts the installed PostgreSQL, or else the one bundled for the platform that built this jar.
-   */
+  /** Starts the installed PostgreSQL, or says how to install one. */
   static Database startPostgres(Path folder) throws IOException, InterruptedException {
-    Path programs = Boolean.getBoolean("paddock.soak.bundledPostgres") ? null : programs();
-    if (programs != null) {
-      return postgres(programs, folder);
+    Path programs = programs();
+    if (programs == null) {
+      throw new SoakException("PostgreSQL is not installed. " + INSTALL);
     }
-    try {
-      EmbeddedPostgres bundled =
-          EmbeddedPostgres.builder()
-              .setOverrideWorkingDirectory(folder.resolve("programs").toFile())
-              .setDataDirectory(folder.resolve("data"))
-              .setPGStartupWait(Duration.ofSeconds(LIMIT_SECONDS))
-              .start();
-      long pid = Long.parseLong(Files.readAllLines(folder.resolve("data/postmaster.pid")).get(0));
-      String url = bundled.getJdbcUrl(POSTGRES_USER, "postgres");
-      try (Connection connection = DriverManager.getConnection(url)) {
-        String version = connection.getMetaData().getDatabaseProductVersion();
-        return new Database("PostgreSQL " + version, url, folder, List.of(pid), bundled);
-      }
-    } catch (IOException | SQLException | IllegalStateException e) {
-      throw new SoakException(
-          "install PostgreSQL, because the bundled one does not start here: " + e.getMessage(), e);
-    }
+    return postgres(programs, folder);
   }
 
   private static @Nullable Path programs() throws IOException {
+    String named = System.getenv(VARIABLE);
+    if (named != null && !named.isEmpty()) {
+      Path folder = Paths.get(named).toAbsolutePath();
+      if (!hasPrograms(folder)) {
+        throw new SoakException(
+            VARIABLE + " names " + folder + ", which has no initdb and postgres. " + INSTALL);
+      }
+      return folder;
+    }
     List<Path> folders = new ArrayList<>();
     String path = System.getenv("PATH");
     for (String each : (path == null ? "" : path).split(File.pathSeparator, -1)) {
-      folders.add(Paths.get(each));
+      folders.add(Paths.get(each).toAbsolutePath());
     }
     if (Files.isDirectory(DEBIAN)) {
       try (Stream<Path> versions = Files.list(DEBIAN)) {
@@ -112,11 +112,24 @@ final class Database implements AutoCloseable {
             .forEach(folders::add);
       }
     }
-    return folders.stream()
-        .filter(each -> Files.isExecutable(each.resolve("initdb")))
-        .filter(each -> Files.isExecutable(each.resolve("postgres")))
-        .findFirst()
-        .orElse(null);
+    return folders.stream().filter(Database::hasPrograms).findFirst().orElse(null);
+  }
+
+  private static boolean hasPrograms(Path folder) {
+    return Files.isExecutable(folder.resolve("initdb"))
+        && Files.isExecutable(folder.resolve("postgres"));
+  }
+
+  /** Debian's package creates the user {@code postgres}; conda-forge's creates none. */
+  private static UserPrincipal unprivilegedUser() {
+    for (String name : List.of("postgres", "nobody")) {
+      try {
+        return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(name);
+      } catch (IOException e) {
+        // Try the next.
+      }
+    }
+    throw new SoakException("PostgreSQL refuses to run as root: run the soak as another user");
   }
 
   /** PostgreSQL refuses to run as root, so root becomes somebody else first. */
@@ -126,9 +139,9 @@ final class Database implements AutoCloseable {
       words.addAll(
           List.of(
               "setpriv",
-              "--reuid=" + POSTGRES_USER,
-              "--regid=" + POSTGRES_USER,
-              "--init-groups",
+              "--reuid=" + unprivilegedUser().getName(),
+              "--regid=" + UNPRIVILEGED_GROUP,
+              "--clear-groups",
               "--"));
     }
     words.add(program.toString());
@@ -140,15 +153,7 @@ final class Database implements AutoCloseable {
       throws IOException, InterruptedException {
     Path home = Files.createDirectory(folder.resolve("postgres"));
     if ("root".equals(System.getProperty("user.name"))) {
-      try {
-        Files.setOwner(
-            home,
-            home.getFileSystem()
-                .getUserPrincipalLookupService()
-                .lookupPrincipalByName(POSTGRES_USER));
-      } catch (IOException e) {
-        throw new SoakException("there is no user " + POSTGRES_USER, e);
-      }
+      Files.setOwner(home, unprivilegedUser());
     }
     Path data = home.resolve("data");
     Path log = folder.resolve("postgres.log");

@@ -73,7 +73,7 @@ public final class SoakCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description =
           "stampede (cache reads), register (database counters under leases), or outbox"
-              + " (10,000 updates on PostgreSQL with fixed faults; takes only --seed and --json)"
+              + " (10,000 updates on an installed PostgreSQL, with fixed faults; takes only --seed and --json)"
               + " (default: stampede and register)")
   private @Nullable String workload;
 

@@ -7,6 +7,7 @@ package dev.paddock.cli.soak;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.process.Json;
@@ -53,12 +54,21 @@ final class SoakIT {
   }
 
   @Test
-  void soak_outboxOnTheBundledPostgres_leavesStaleKeysOnlyInTheControl() throws Exception {
+  void soak_outboxWithoutPostgres_saysWhatToInstall() throws Exception {
+    Process process = start(List.of("env", "PADDOCK_POSTGRES=" + folder), "--workload=outbox");
+
+    assertThat(process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(process.exitValue()).isEqualTo(1);
+    assertThat(printed("err"))
+        .contains("no initdb", "apt-get install postgresql")
+        .doesNotContain("\tat ");
+  }
+
+  @Test
+  void soak_outbox_leavesStaleKeysOnlyInTheControl() throws Exception {
     Process process =
         start(
-            List.of(
-                "env",
-                "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -Dpaddock.soak.bundledPostgres=true"),
+            List.of("env", "JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1"),
             "--workload=outbox",
             "--seed=7",
             "--json");
@@ -66,6 +76,7 @@ final class SoakIT {
     process.destroy();
 
     assertThat(ended).describedAs(printed("err")).isTrue();
+    assumeFalse(printed("err").contains("PostgreSQL is not installed"), "install postgresql");
     assertThat(process.exitValue()).describedAs(printed("err") + printed("out")).isZero();
     OutboxReport report = Json.read(printed("out"), OutboxReport.class);
     assertThat(report.database()).startsWith("PostgreSQL");
