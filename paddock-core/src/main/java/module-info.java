@@ -6,6 +6,8 @@ module dev.paddock.core {
 
   exports dev.paddock;
   exports dev.paddock.spi;
+  exports dev.paddock.internal to
+      dev.paddock.redis;
   exports dev.paddock.internal.claim to
       dev.paddock.redis,
       dev.paddock.spring.boot;

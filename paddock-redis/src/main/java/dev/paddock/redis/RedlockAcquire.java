@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Commit;
 import dev.paddock.redis.RedlockReplies.CommitStatus;
 import dev.paddock.redis.RedlockReplies.Vote;
@@ -63,7 +64,7 @@ final class RedlockAcquire {
   private final byte[] bucket;
   private final String shown;
   private final long startNanos;
-  private final Turns turns = new Turns();
+  private final Serial turns = new Serial(RedlockGroup::taskFailed);
   private final CompletableFuture<LeaseReply> result = new CompletableFuture<>();
 
   private final @Nullable Vote[] votes;

@@ -7,6 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.LeaseReplies.Copy;
 import dev.paddock.spi.LeaseExtension;
 import java.util.ArrayList;
@@ -101,7 +102,7 @@ final class RedlockExtensions {
     private final String name;
     private final String owner;
     private final long leaseMillis;
-    private final Turns turns = new Turns();
+    private final Serial turns = new Serial(RedlockGroup::taskFailed);
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
     private final List<String> others = new ArrayList<>();
     private final List<RedlockServer> lacking = new ArrayList<>();

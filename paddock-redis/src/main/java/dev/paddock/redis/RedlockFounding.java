@@ -5,6 +5,7 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Counters;
 import dev.paddock.redis.RedlockReplies.Readmit;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
@@ -76,7 +77,7 @@ final class RedlockFounding {
     // In the order of the servers, so that the same replies are followed by the same commands.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
     int[] answers = new int[1];
-    Turns turns = new Turns();
+    Serial turns = new Serial(RedlockGroup::taskFailed);
     Round<T> round =
         new Round<>(
             turns,

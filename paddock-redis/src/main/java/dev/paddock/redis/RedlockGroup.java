@@ -7,6 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Status;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
@@ -207,7 +208,7 @@ final class RedlockGroup {
   /** Puts a deadline on one request to one server; completes in a turn of its own. */
   <T> CompletionStage<T> within(long nanos, RedlockServer server, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Turns turns = new Turns();
+    Serial turns = new Serial(RedlockGroup::taskFailed);
     Round<T> round =
         new Round<>(
             turns,
@@ -244,5 +245,10 @@ final class RedlockGroup {
     }
     servers.forEach(RedlockServer::close);
     return true;
+  }
+
+  static void taskFailed(Throwable failure) {
+    System.getLogger("dev.paddock.redis")
+        .log(System.Logger.Level.ERROR, "a Redlock task failed", failure);
   }
 }

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.internal.Serial;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ final class RedlockHints implements HintSubscription {
 
   private final RedlockGroup group;
   private final Runnable onHint;
-  private final Turns turns = new Turns();
+  private final Serial turns = new Serial(RedlockGroup::taskFailed);
   private final List<HintSubscription> subscriptions = new ArrayList<>();
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Counter;
 import dev.paddock.redis.RedlockReplies.Counters;
 import dev.paddock.redis.RedlockReplies.Readmit;
@@ -78,7 +79,7 @@ final class RedlockKeeper {
 
   /** One server. Its fields change in turns only. */
   private final class Watch {
-    final Turns turns = new Turns();
+    final Serial turns = new Serial(RedlockGroup::taskFailed);
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
     private boolean looking;
@@ -192,7 +193,7 @@ final class RedlockKeeper {
     private final RedlockServer without;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
     private final Map<String, Long> greatest = new TreeMap<>();
-    private final Turns turns = new Turns();
+    private final Serial turns = new Serial(RedlockGroup::taskFailed);
     private int answers;
     private int voting;
 

@@ -10,6 +10,7 @@ import dev.paddock.LeaseInspection;
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Inspection;
 import dev.paddock.redis.RedlockReplies.Standing;
 import dev.paddock.spi.Environment;
@@ -378,7 +379,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   /** Asks all, and waits for each. */
   private final class Inspecting implements Round.Taker<Inspection> {
     private final String name;
-    private final Turns turns = new Turns();
+    private final Serial turns = new Serial(RedlockGroup::taskFailed);
     private final CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
     private final LeaseInspection.@Nullable Node[] nodes = new LeaseInspection.Node[group.size()];
     private final long sentNanos = group.environment().nanoTime();

@@ -5,6 +5,7 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.redis.RedlockReplies.Status;
 import dev.paddock.spi.Environment;
 import java.time.Duration;
@@ -23,7 +24,7 @@ final class RedlockOpening implements Round.Taker<Status> {
   private final Duration timeout;
   private final boolean strict;
   private final boolean patient;
-  private final Turns turns = new Turns();
+  private final Serial turns = new Serial(RedlockGroup::taskFailed);
   private final CompletableFuture<List<RedlockServer>> result = new CompletableFuture<>();
   private final List<RedlockServer> met = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();

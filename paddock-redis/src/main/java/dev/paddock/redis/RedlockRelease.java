@@ -5,6 +5,7 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +43,7 @@ final class RedlockRelease implements Round.Taker<Boolean> {
   static CompletionStage<Boolean> start(
       RedlockGroup group, RedlockLeftovers leftovers, String name, String owner) {
     RedlockRelease release = new RedlockRelease(group, leftovers, name, owner);
-    Turns turns = new Turns();
+    Serial turns = new Serial(RedlockGroup::taskFailed);
     Round<Boolean> round =
         new Round<>(
             turns,

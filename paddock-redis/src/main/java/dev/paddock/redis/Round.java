@@ -5,6 +5,7 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.Serial;
 import dev.paddock.spi.Environment;
 import java.util.Arrays;
 import java.util.Collection;
@@ -30,7 +31,7 @@ final class Round<T> {
     default void late(RedlockServer server, T reply) {}
   }
 
-  private final Turns turns;
+  private final Serial turns;
   private final Environment environment;
   private final Collection<RedlockServer> servers;
   private final long timeoutNanos;
@@ -41,7 +42,7 @@ final class Round<T> {
   private boolean ended;
 
   Round(
-      Turns turns,
+      Serial turns,
       Environment environment,
       Collection<RedlockServer> servers,
       int serversMax,

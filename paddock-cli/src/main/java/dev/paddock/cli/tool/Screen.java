@@ -69,15 +69,6 @@ public final class Screen {
   }
 
   /**
-   * Tells whether somebody can answer.
-   *
-   * @return true at a terminal
-   */
-  public boolean isAtTerminal() {
-    return terminal;
-  }
-
-  /**
    * Prints a line of the result.
    *
    * @param line the line

@@ -656,15 +656,6 @@ public final class LeaseEngine {
     return result;
   }
 
-  /**
-   * Counts what is under way.
-   *
-   * @return queues with waiting callers, and leases held
-   */
-  public int activeCount() {
-    return queues.size() + held.size();
-  }
-
   /** Ends every wait, tells every holder, closes the store and the environment. Idempotent. */
   public void close() {
     if (!closed.compareAndSet(false, true)) {
