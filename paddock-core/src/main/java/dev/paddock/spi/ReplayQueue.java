@@ -23,14 +23,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded queue that retries idempotent commands, one per target, until they succeed. Every cache
- * keeps its failed invalidations in one; it is public for integrations that bypass the engine.
+ * keeps its failed invalidations in one.
  *
  * <p>Every 250 to 750 ms, each shard gets a batch of 64 commands, those with the fewest failures
  * first. Further batches follow 10 ms apart until a whole batch fails. An empty queue has no timer.
  * Thread-safe, and never blocks.
  *
  * @param <T> what a command applies to, such as a key
+ * @deprecated This is an implementation detail. Caches replay their failed invalidations
+ *     themselves, so neither applications nor backends need it.
  */
+@Deprecated
 public final class ReplayQueue<T> {
   private static final int BATCH = 64;
   private static final long BATCH_PAUSE_NANOS = 10_000_000L;

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * the queue of those that failed. It decides and records, but sends nothing. Apart from the queue,
  * it holds only what the Redis client is still working on. Thread-safe.
  */
+@SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 final class Ledger {
   private static final int MAX_CLEARS = 1_000;
   private static final int MAX_SPARED = 100_000;

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Sends the invalidations of one cache and queues those that fail. A failure is queued before local
  * copies are discarded, so that a concurrent read cannot bring the old value back.
  */
+@SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 final class Invalidations {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
