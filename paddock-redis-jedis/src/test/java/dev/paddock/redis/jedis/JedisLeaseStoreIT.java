@@ -8,6 +8,7 @@ import dev.paddock.testkit.LeaseStoreHarness;
 import dev.paddock.testkit.LeaseStoreTck;
 import dev.paddock.testkit.RealTimeLeaseHarness;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Transports;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -4,8 +4,8 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.LIMIT;
-import static dev.paddock.redis.lettuce.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.LIMIT;
+import static dev.paddock.testkit.internal.Transports.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.BulkLoader;

@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce;
 
 import static dev.paddock.redis.lettuce.FakeServer.bulk;
-import static dev.paddock.redis.lettuce.Transports.bytes;
-import static dev.paddock.redis.lettuce.Transports.failure;
-import static dev.paddock.redis.lettuce.Transports.get;
-import static dev.paddock.redis.lettuce.Transports.text;
-import static dev.paddock.redis.lettuce.Transports.until;
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.Transports.text;
+import static dev.paddock.testkit.internal.Transports.until;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,6 +18,7 @@ import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RealTimeEnvironment;
+import dev.paddock.testkit.internal.Transports;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;

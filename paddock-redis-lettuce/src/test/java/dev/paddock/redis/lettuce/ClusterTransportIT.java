@@ -4,13 +4,13 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.IMPATIENT;
-import static dev.paddock.redis.lettuce.Transports.OPTIONS;
-import static dev.paddock.redis.lettuce.Transports.bytes;
-import static dev.paddock.redis.lettuce.Transports.failure;
-import static dev.paddock.redis.lettuce.Transports.get;
-import static dev.paddock.redis.lettuce.Transports.text;
-import static dev.paddock.redis.lettuce.Transports.until;
+import static dev.paddock.testkit.internal.Transports.IMPATIENT;
+import static dev.paddock.testkit.internal.Transports.OPTIONS;
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.Transports.text;
+import static dev.paddock.testkit.internal.Transports.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +31,7 @@ import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisClusterProcess.SlotMigration;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Transports;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.util.List;

@@ -5,6 +5,7 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Transports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

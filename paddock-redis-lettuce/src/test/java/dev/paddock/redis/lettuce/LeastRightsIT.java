@@ -13,6 +13,7 @@ import dev.paddock.Paddock;
 import dev.paddock.StoreException;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerRelease;
+import dev.paddock.testkit.internal.Transports;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

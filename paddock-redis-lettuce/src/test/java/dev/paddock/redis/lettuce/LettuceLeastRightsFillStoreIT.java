@@ -11,6 +11,7 @@ import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisConsole;
 import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Transports;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;

@@ -9,6 +9,7 @@ import dev.paddock.testkit.LeaseStoreTck;
 import dev.paddock.testkit.RealTimeLeaseHarness;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.ServerRelease;
+import dev.paddock.testkit.internal.Transports;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -4,9 +4,9 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.bytes;
-import static dev.paddock.redis.lettuce.Transports.get;
-import static dev.paddock.redis.lettuce.Transports.open;
+import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.abort;

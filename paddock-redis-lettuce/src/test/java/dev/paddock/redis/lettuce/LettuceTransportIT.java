@@ -4,12 +4,12 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.bytes;
-import static dev.paddock.redis.lettuce.Transports.failure;
-import static dev.paddock.redis.lettuce.Transports.get;
-import static dev.paddock.redis.lettuce.Transports.open;
-import static dev.paddock.redis.lettuce.Transports.text;
-import static dev.paddock.redis.lettuce.Transports.until;
+import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.Transports.text;
+import static dev.paddock.testkit.internal.Transports.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -17,6 +17,7 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Transports;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.testkit.VirtualEnvironment;

@@ -4,11 +4,11 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.bytes;
-import static dev.paddock.redis.lettuce.Transports.get;
-import static dev.paddock.redis.lettuce.Transports.open;
-import static dev.paddock.redis.lettuce.Transports.text;
-import static dev.paddock.redis.lettuce.Transports.until;
+import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.Transports.text;
+import static dev.paddock.testkit.internal.Transports.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
@@ -17,6 +17,7 @@ import dev.paddock.Paddock;
 import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Transports;
 import io.lettuce.core.ReadFrom;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,11 +4,11 @@
  */
 package dev.paddock.redis.lettuce;
 
-import static dev.paddock.redis.lettuce.Transports.bytes;
-import static dev.paddock.redis.lettuce.Transports.failure;
-import static dev.paddock.redis.lettuce.Transports.get;
-import static dev.paddock.redis.lettuce.Transports.open;
-import static dev.paddock.redis.lettuce.Transports.until;
+import static dev.paddock.redis.lettuce.LettuceTransports.open;
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.Transports.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 

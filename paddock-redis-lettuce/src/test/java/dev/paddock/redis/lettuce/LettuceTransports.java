@@ -1,0 +1,28 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoreFactory;
+import dev.paddock.spi.StoreOptions;
+import dev.paddock.testkit.internal.Transports;
+
+/** Opens the transport below a store. */
+final class LettuceTransports {
+  private LettuceTransports() {}
+
+  static LettuceTransport open(
+      StoreFactory factory, Environment environment, StoreOptions options) {
+    return ((LettuceStoreFactory) factory).transport(environment, options);
+  }
+
+  static LettuceTransport open(StoreFactory factory, Environment environment) {
+    return open(factory, environment, Transports.OPTIONS);
+  }
+
+  static LettuceTransport open(String uri, Environment environment) {
+    return open(LettuceRedis.connect(uri), environment);
+  }
+}

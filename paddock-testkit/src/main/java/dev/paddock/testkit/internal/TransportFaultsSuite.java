@@ -1,0 +1,189 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.testkit.internal;
+
+import static dev.paddock.testkit.internal.Transports.bytes;
+import static dev.paddock.testkit.internal.Transports.failure;
+import static dev.paddock.testkit.internal.Transports.get;
+import static dev.paddock.testkit.internal.Transports.text;
+import static dev.paddock.testkit.internal.Transports.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.StoreException;
+import dev.paddock.redis.RedisTransport;
+import dev.paddock.redis.internal.ConnectionPolicy;
+import dev.paddock.spi.StoreOptions;
+import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RealTimeEnvironment;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * What every Redis client does with commands when connections break or the server hangs. Each
+ * client's module extends it, because its transport is package-private.
+ *
+ * @param <T> the client's transport
+ */
+@NullMarked
+@Timeout(120)
+@SuppressWarnings("NullAway.Init") // JUnit's lifecycle methods set the fields.
+public abstract class TransportFaultsSuite<T extends RedisTransport> {
+  protected static final byte[] K = bytes("k");
+  protected static final byte[][] KEY = {K};
+  protected static final byte[][] NONE = {};
+  protected static final byte[] INCR = bytes("return {tostring(redis.call('INCR', KEYS[1]))}");
+
+  protected static RedisServerProcess server;
+  protected final RealTimeEnvironment environment = RealTimeEnvironment.create();
+  protected FaultProxy proxy;
+  protected T transport;
+
+  protected TransportFaultsSuite() {}
+
+  /** Opens a transport to {@link #proxy}. */
+  protected abstract T open(StoreOptions options);
+
+  /** Returns how many commands of {@link #transport} await a reply. */
+  protected abstract int pending();
+
+  @BeforeAll
+  static void start() {
+    server = RedisServerProcess.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  @BeforeEach
+  final void connect() {
+    server.console().command("FLUSHALL");
+    server.console().command("CONFIG", "RESETSTAT");
+    proxy = FaultProxy.to(server.port());
+    transport = open(Transports.OPTIONS);
+  }
+
+  @AfterEach
+  final void close() {
+    transport.close();
+    proxy.close();
+    environment.close();
+  }
+
+  protected final void reopen(StoreOptions options) {
+    transport.close();
+    transport = open(options);
+  }
+
+  protected final String counter() {
+    Object reply = server.console().command("GET", K);
+    return reply instanceof byte[] bytes ? String.valueOf(text(bytes)) : "0";
+  }
+
+  protected static boolean failsUnsent(CompletionStage<?> stage) throws Exception {
+    Throwable thrown = failure(stage);
+    assertThat(thrown).isInstanceOf(StoreException.class);
+    return !((StoreException) thrown).mayHaveHappened();
+  }
+
+  @Test
+  final void requestLost_withItsConnection_isSentAgain() throws Exception {
+    assertThat(get(transport.get(K))).isNull();
+    proxy.blackHoleUp(true);
+    CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
+    CompletableFuture<byte @Nullable []> read = transport.get(K).toCompletableFuture();
+    assertThat(counter()).isEqualTo("0");
+    proxy.healByReset();
+
+    assertThat(text(get(reply).get(0))).isEqualTo("1");
+    assertThat(text(get(read))).isEqualTo("1");
+    assertThat(counter()).isEqualTo("1");
+  }
+
+  @Test
+  final void replyLost_withItsConnection_isAskedForAgain() throws Exception {
+    assertThat(get(transport.get(K))).isNull();
+    proxy.blackHoleDown(true);
+    CompletableFuture<List<byte[]>> reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
+    until(() -> counter().equals("1"));
+    assertThat(reply).isNotDone();
+    proxy.healByCut();
+
+    // Which is why every script must bear being executed twice.
+    assertThat(text(get(reply).get(0))).isEqualTo("2");
+  }
+
+  @Test
+  final void stoppedServer_answersWhenItGoesOn() throws Exception {
+    assertThat(get(transport.get(K))).isNull();
+    server.pause();
+    CompletableFuture<List<byte[]>> reply;
+    try {
+      reply = transport.eval(INCR, KEY, NONE).toCompletableFuture();
+      assertThat(reply).isNotDone();
+    } finally {
+      server.resume();
+    }
+
+    assertThat(text(get(reply).get(0))).isEqualTo("1");
+  }
+
+  @Test
+  @Tag("full")
+  final void stoppedServer_underLoad_boundsWhatIsOpen() throws Exception {
+    assertThat(get(transport.get(K))).isNull();
+    server.pause();
+    List<CompletableFuture<byte @Nullable []>> open = new ArrayList<>();
+    List<CompletableFuture<byte @Nullable []>> refused = new ArrayList<>();
+    try {
+      for (int i = 0; i < ConnectionPolicy.MAX_PENDING + 1000; i++) {
+        CompletableFuture<byte @Nullable []> read = transport.get(K).toCompletableFuture();
+        (i < ConnectionPolicy.MAX_PENDING ? open : refused).add(read);
+      }
+      assertThat(pending()).isEqualTo(ConnectionPolicy.MAX_PENDING);
+      for (CompletableFuture<byte @Nullable []> each : refused) {
+        assertThat(each).isCompletedExceptionally();
+      }
+      assertThat(failsUnsent(refused.get(0))).isTrue();
+      assertThat(open).noneMatch(CompletableFuture::isDone);
+    } finally {
+      server.resume();
+    }
+    for (CompletableFuture<byte @Nullable []> each : open) {
+      assertThat(get(each)).isNull();
+    }
+    assertThat(pending()).isZero();
+  }
+
+  @Test
+  final void largeValues_inBothDirections_arrive() throws Exception {
+    assertThat(get(transport.get(K))).isNull();
+    byte[] large = new byte[8 * 1024 * 1024];
+    large[large.length - 1] = 7;
+    byte[] set = bytes("redis.call('SET', KEYS[1], ARGV[1]) return {}");
+    get(transport.eval(set, KEY, new byte[][] {large}));
+    List<CompletableFuture<byte @Nullable []>> reads =
+        Stream.generate(() -> transport.get(K).toCompletableFuture()).limit(5).toList();
+
+    assertThat(get(transport.getHere(K))).isEqualTo(large);
+    for (CompletableFuture<byte @Nullable []> read : reads) {
+      assertThat(get(read)).isEqualTo(large);
+    }
+  }
+}
