@@ -6,8 +6,8 @@ import { CHOICES, DEFAULTS, fromFragment, hasRelease, toFragment, toPlan, topolo
 import { BARS, SIGNS } from './signs.js';
 
 const FIRST = {
-  a: { ...DEFAULTS, experiment: 'unprotected' },
-  b: { ...DEFAULTS, experiment: 'paddock-wait' },
+  a: { ...DEFAULTS, experiment: 'unprotected', sourceConnections: 5 },
+  b: { ...DEFAULTS, experiment: 'paddock-wait', sourceConnections: 5 },
 };
 const FREE = {
   name: 'free',
@@ -22,6 +22,7 @@ const NUMBERS = {
   callers: ['Callers each', 5, 200, 5],
   loadMillis: ['Load, ms', 100, 5000, 50],
   leaseMillis: ['Lease, ms', 25, 10000, 25],
+  sourceConnections: ['Source connections each (0: no limit)', 0, 200, 1],
 };
 
 const embedded = document.getElementById('paddock-export');
@@ -49,6 +50,8 @@ const experimentOf = (settings) => experiments.find((e) => e.name === settings.e
 
 /** Those about leases have servers and sizes of their own, and nobody reads a value. */
 const reads = (settings) => experimentOf(settings).group !== 'leases';
+
+const limitsSource = (settings) => (settings.experiment === 'free' ? settings.strategy !== 'lock' : !!experimentOf(settings).limitsSource);
 
 /** A sign or colour with its meaning, which stay together where lines are broken. */
 function key(name, label) {
@@ -158,7 +161,7 @@ class Side {
           onchange: () => this.change(name, Number(control.value)),
         });
         this.controls[name] = control;
-        return h('label', { class: 'field small' }, h('span', {}, label), control);
+        return h('label', { class: 'field small', 'data-field': name }, h('span', {}, label), control);
       }),
       ...['strategy', 'release', 'waiting', 'fault'].map((name) => select(name, CHOICES[name])),
       this.runButton,
@@ -212,6 +215,7 @@ class Side {
     for (const name of ['topology', ...Object.keys(NUMBERS)]) show(name, reads(s));
     if (experiment.fixedSizes) for (const name of ['callers', 'loadMillis', 'leaseMillis']) show(name, false);
     if (s.experiment === 'recipe') show('leaseMillis', false);
+    show('sourceConnections', limitsSource(s));
   }
 
   begin() {
@@ -303,6 +307,7 @@ function planText(s) {
   if (!reads(s)) return 'dedicated servers';
   if (experimentOf(s).fixedSizes) return `${s.processes} processes · ${CHOICES.topology[s.topology]}`;
   const parts = [`${s.processes} processes of ${s.callers} callers`, `load ${s.loadMillis} ms`, s.experiment === 'recipe' ? 'lock outlasts the load' : `lease ${s.leaseMillis} ms`, CHOICES.topology[s.topology]];
+  if (limitsSource(s) && s.sourceConnections) parts.push(`source connections per process: ${s.sourceConnections}`);
   if (s.experiment === 'free') {
     parts.push(CHOICES.strategy[s.strategy]);
     if (hasRelease(s)) parts.push(`released by ${CHOICES.release[s.release]}`);

@@ -7,6 +7,7 @@ export const DEFAULTS = {
   callers: 50,
   loadMillis: 200,
   leaseMillis: 150,
+  sourceConnections: 0,
   strategy: 'paddock',
   release: 'token',
   waiting: 'wait',
@@ -42,6 +43,7 @@ const KEYS = {
   callers: 'c',
   loadMillis: 'l',
   leaseMillis: 'e',
+  sourceConnections: 'n',
   strategy: 's',
   release: 'r',
   waiting: 'w',
@@ -55,6 +57,7 @@ const NAMES = {
   callers: 'number of callers',
   loadMillis: 'load time',
   leaseMillis: 'lease',
+  sourceConnections: 'number of source connections',
   waiting: 'wait policy',
 };
 
@@ -92,7 +95,8 @@ export function fromFragment(text, defaults, experiments) {
   const known = new Set(['run']);
   const sides = {};
   for (const side of ['a', 'b']) {
-    const settings = { ...DEFAULTS, ...defaults[side] };
+    // A link omits what equals DEFAULTS, so the opening settings apply only to a side that it does not name.
+    const settings = values.has(side) ? { ...DEFAULTS, experiment: defaults[side].experiment } : { ...DEFAULTS, ...defaults[side] };
     const refuse = (name, value) => wrong.push(`${NAMES[name] ?? name} “${value}” (${side.toUpperCase()})`);
     for (const [name, key] of Object.entries(KEYS)) {
       known.add(key + side);

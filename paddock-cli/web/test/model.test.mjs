@@ -20,6 +20,14 @@ test('settings written into a link come back the same', () => {
   assert.deepEqual(read(toFragment(sides)), { sides, run: false, wrong: [] });
 });
 
+test('the opening settings limit the source, and a link without the setting does not', () => {
+  const opening = { a: { ...DEFAULTS, sourceConnections: 5 }, b: { ...wait, sourceConnections: 5 } };
+  const open = (text) => fromFragment(text, opening, experiments).sides;
+  assert.deepEqual(open(''), opening);
+  assert.deepEqual(open(toFragment(opening)), opening);
+  assert.equal(open('a=unprotected').a.sourceConnections, 0);
+});
+
 test('what a link has that can not be is named, and stands at its default', () => {
   const { sides, wrong } = read('a=nosuch&pa=-1&ca=many&b=free&sb=foo&fb=kill&x=1&run=1');
   assert.deepEqual(sides, { a: DEFAULTS, b: { ...DEFAULTS, experiment: 'free', fault: 'kill' } });

@@ -72,7 +72,8 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
         LEASE_MILLIS,
         given.repeat(),
         given.redisUri(),
-        given.topology());
+        given.topology(),
+        0);
   }
 
   @Override

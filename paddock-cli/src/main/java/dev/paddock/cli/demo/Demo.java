@@ -292,7 +292,7 @@ final class Demo implements AutoCloseable {
       if (!experiment.strategies().isEmpty()) {
         fillFleet();
       }
-      journal.begin(experiment.name(), limit);
+      journal.begin(experiment.name(), limit.plusMillis(settings.longestQueueMillis()));
       journal.mark(Journal.COORDINATOR, "", BEGUN, experiment.name());
       return experiment.run(
           new Stage(settings, fleet, journal, redis.commands(), servers, prefix, meter, suffix));

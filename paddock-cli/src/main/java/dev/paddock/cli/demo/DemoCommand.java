@@ -51,6 +51,7 @@ import picocli.CommandLine.Spec;
       "    missedTarget   a missed timing target; does not change the exit code",
       "",
       "Examples:",
+      "  ./paddock demo --only unprotected,paddock-wait --source-connections 5",
       "  ./paddock demo --only cold-start",
       "  ./paddock demo --topology sentinel",
       "  ./paddock demo --topology cluster --only paddock-migrated,paddock-failover --repeat 5",
@@ -103,6 +104,15 @@ public final class DemoCommand implements Callable<Integer> {
           "duration of locks and leases, 1/4 to 3/4 of the load time (default: 3/4);"
               + " recipe uses a lock that outlasts the load")
   private @Nullable String lease;
+
+  @Option(
+      names = "--source-connections",
+      paramLabel = "N",
+      defaultValue = "0",
+      description =
+          "size of each process's connection pool to the source in the cache stampede"
+              + " experiments, 1 to 200; further loads queue (default: 0, unlimited)")
+  private String sourceConnections = "";
 
   @Option(
       names = "--only",
@@ -264,7 +274,8 @@ public final class DemoCommand implements Callable<Integer> {
         leaseMillis,
         repeatCount,
         checkedUri(redis),
-        checkedTopology());
+        checkedTopology(),
+        number("--source-connections", sourceConnections, 0, Settings.SOURCE_CONNECTIONS_MAX));
   }
 
   private Topology checkedTopology() {

@@ -62,7 +62,15 @@ interface Experiment {
 
   /** Returns the sizes that it runs with, given those that the user chose. */
   default Settings sizes(Settings given) {
-    return given;
+    return limitsSource() ? given : given.withUnlimitedSource();
+  }
+
+  /**
+   * Returns whether the limit on source connections applies. The other experiments look for
+   * overlapping loads, which the limit would hide.
+   */
+  default boolean limitsSource() {
+    return workload() == Workload.HERD;
   }
 
   /** Returns the workload, under whose heading the result is shown. */

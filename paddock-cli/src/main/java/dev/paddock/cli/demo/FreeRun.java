@@ -70,6 +70,11 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
     return "a custom run";
   }
 
+  @Override
+  public boolean limitsSource() {
+    return !isLock();
+  }
+
   private boolean isLock() {
     return strategy == Strategy.PLAIN_DEL || strategy == Strategy.TOKEN_RELEASE;
   }

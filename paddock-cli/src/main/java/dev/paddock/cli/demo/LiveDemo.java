@@ -53,8 +53,8 @@ public final class LiveDemo implements AutoCloseable {
   /**
    * Lists what can be run.
    *
-   * @return a JSON array: name, summary, topologies, group, workload, and whether callers, load
-   *     time and lease are fixed
+   * @return a JSON array: name, summary, topologies, group, workload, whether callers, load time
+   *     and lease are fixed, and whether the source's connections can be limited
    */
   public static String catalogue() {
     List<Entry> entries = new ArrayList<>();
@@ -71,7 +71,8 @@ public final class LiveDemo implements AutoCloseable {
                       : "recipes",
               each.workload().title,
               each.workload().description,
-              each instanceof ColdStart));
+              each instanceof ColdStart,
+              each.limitsSource()));
     }
     return Json.write(entries);
   }
@@ -247,7 +248,8 @@ public final class LiveDemo implements AutoCloseable {
       String group,
       String workload,
       String workloadDescription,
-      boolean fixedSizes) {}
+      boolean fixedSizes,
+      boolean limitsSource) {}
 
   private record Begun(String t, long at) {}
 

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param release how a lock of a free run is released: del or token
  * @param waiting what callers of Paddock do in a free run: wait, stale or give-up
  * @param fault of a free run: none, kill, pause, invalidate, failover or clock-jump
+ * @param sourceConnections size of each process's connection pool to the source, up to 200; 0 or
+ *     null for no limit
  */
 public record LivePlan(
     String experiment,
@@ -34,7 +36,8 @@ public record LivePlan(
     @Nullable String strategy,
     @Nullable String release,
     @Nullable String waiting,
-    @Nullable String fault) {
+    @Nullable String fault,
+    @Nullable Integer sourceConnections) {
 
   /**
    * Checks the plan.
@@ -45,6 +48,7 @@ public record LivePlan(
     between("processes", processes, 2, 8);
     between("callers", callers, 5, 200);
     between("load time in ms", loadMillis, 100, 5000);
+    between("source connections", connections(), 0, Settings.SOURCE_CONNECTIONS_MAX);
     if (isFree()) {
       between("lease in ms", leaseMillis, 50, 10_000);
     } else {
@@ -66,6 +70,10 @@ public record LivePlan(
       throw new IllegalArgumentException(
           what + ": must be from " + min + " to " + max + ", is " + value);
     }
+  }
+
+  private int connections() {
+    return sourceConnections == null ? 0 : sourceConnections;
   }
 
   private boolean isFree() {
@@ -151,7 +159,8 @@ public record LivePlan(
   }
 
   Settings toSettings() {
-    return new Settings(processes, callers, loadMillis, leaseMillis, 1, null, toTopology());
+    return new Settings(
+        processes, callers, loadMillis, leaseMillis, 1, null, toTopology(), connections());
   }
 
   private static IllegalArgumentException unknown(

@@ -51,9 +51,15 @@ sealed interface Order {
    * @param held whether loads wait for {@link LetGo} before they begin to count the time
    * @param failing whether it fails in the end
    * @param outlived whether it ends only after an invalidation that began after it did
+   * @param connections how many loads this process can run concurrently; 0 for no limit
    */
   record Aggregation(
-      long loadMillis, boolean uneven, boolean held, boolean failing, boolean outlived)
+      long loadMillis,
+      boolean uneven,
+      boolean held,
+      boolean failing,
+      boolean outlived,
+      int connections)
       implements Order {}
 
   /**

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param repeat how often each experiment is run
  * @param redisUri where Redis is; null to start servers
  * @param topology how servers that are started are arranged
+ * @param sourceConnections how many loads each process can run concurrently; 0 for no limit
  */
 record Settings(
     int processes,
@@ -24,7 +25,9 @@ record Settings(
     long leaseMillis,
     int repeat,
     @Nullable String redisUri,
-    Topology topology) {
+    Topology topology,
+    int sourceConnections) {
+  static final int SOURCE_CONNECTIONS_MAX = 200;
 
   /**
    * Returns how many callers there are in all processes.
@@ -33,5 +36,14 @@ record Settings(
    */
   int allCallers() {
     return processes * callers;
+  }
+
+  Settings withUnlimitedSource() {
+    return new Settings(processes, callers, loadMillis, leaseMillis, repeat, redisUri, topology, 0);
+  }
+
+  /** Returns how long the last caller waits for a connection if every caller loads. */
+  long longestQueueMillis() {
+    return sourceConnections == 0 ? 0 : (callers - 1) / sourceConnections * loadMillis;
   }
 }

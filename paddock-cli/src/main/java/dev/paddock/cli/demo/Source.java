@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The source of truth: an aggregation over all votes that takes its time. Reports the begin and the
- * end of each load at once, so that they are known even if the process is killed.
+ * end of each load at once, so that they are known even if the process is killed. If its
+ * connections are limited, a load begins only once it has one.
  */
 final class Source {
   /** What a load throws while the aggregation fails. */
@@ -36,13 +37,15 @@ final class Source {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
+  private final Condition connectionFreed = lock.newCondition();
   private final Consumer<Report> reports;
   private final Consumer<Report.Mark> marks;
   private final long firstVersion;
   private final Set<Long> held = new HashSet<>();
-  private Order.Aggregation terms = new Order.Aggregation(0, false, false, false, false);
+  private Order.Aggregation terms = new Order.Aggregation(0, false, false, false, false, 0);
   private long lastInvalidationMicros;
   private long loads;
+  private int connectionsInUse;
 
   /**
    * Makes the source of one process.
@@ -72,6 +75,7 @@ final class Source {
     lock.lock();
     try {
       terms = aggregation;
+      connectionFreed.signalAll();
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -83,7 +87,12 @@ final class Source {
     try {
       terms =
           new Order.Aggregation(
-              terms.loadMillis(), terms.uneven(), false, terms.failing(), terms.outlived());
+              terms.loadMillis(),
+              terms.uneven(),
+              false,
+              terms.failing(),
+              terms.outlived(),
+              terms.connections());
       held.retainAll(order.butNot());
       changed.signalAll();
     } finally {
@@ -132,6 +141,38 @@ final class Source {
    * @throws InterruptedException if the thread was interrupted
    */
   Leaderboard load(Cell cell, long askedMicros) throws AggregationException, InterruptedException {
+    takeConnection();
+    try {
+      return query(cell, askedMicros);
+    } finally {
+      returnConnection();
+    }
+  }
+
+  private void takeConnection() throws InterruptedException {
+    lock.lock();
+    try {
+      while (terms.connections() > 0 && connectionsInUse >= terms.connections()) {
+        connectionFreed.await();
+      }
+      connectionsInUse++;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void returnConnection() {
+    lock.lock();
+    try {
+      connectionsInUse--;
+      connectionFreed.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private Leaderboard query(Cell cell, long askedMicros)
+      throws AggregationException, InterruptedException {
     long version = nextVersion();
     long beganMicros = WallClock.micros();
     boolean failed = true;

@@ -167,29 +167,35 @@ final class Stage {
     fleet.workers().stream().filter(WorkerProcess::isAlive).forEach(worker -> worker.send(order));
   }
 
+  private void loadsAre(boolean uneven, boolean held, boolean failing, boolean outlived) {
+    toAll(
+        new Order.Aggregation(
+            settings.loadMillis(), uneven, held, failing, outlived, settings.sourceConnections()));
+  }
+
   /** Makes the aggregation take its usual time. */
   void loadsAreUsual() {
-    toAll(new Order.Aggregation(settings.loadMillis(), false, false, false, false));
+    loadsAre(false, false, false, false);
   }
 
   /** Makes the aggregation take the usual time or up to twice that. */
   void loadsAreUneven() {
-    toAll(new Order.Aggregation(settings.loadMillis(), true, false, false, false));
+    loadsAre(true, false, false, false);
   }
 
   /** Makes loads go no further than their begin until they are let go. */
   void loadsAreHeld() {
-    toAll(new Order.Aggregation(settings.loadMillis(), false, true, false, false));
+    loadsAre(false, true, false, false);
   }
 
   /** Makes loads fail. */
   void loadsFail() {
-    toAll(new Order.Aggregation(settings.loadMillis(), false, false, true, false));
+    loadsAre(false, false, true, false);
   }
 
   /** Makes loads end only after an invalidation in their time. */
   void loadsAreOutlived() {
-    toAll(new Order.Aggregation(settings.loadMillis(), false, false, false, true));
+    loadsAre(false, false, false, true);
   }
 
   /**
@@ -428,7 +434,7 @@ final class Stage {
    * @throws InterruptedException if the thread was interrupted
    */
   void warmUp(List<WarmUp> warmUps) throws InterruptedException {
-    toAll(new Order.Aggregation(1, false, false, false, false));
+    toAll(new Order.Aggregation(1, false, false, false, false, 0));
     for (WarmUp each : warmUps) {
       for (int i = 0; i < WARM_UPS; i++) {
         Cell cell = cell("warm-up-" + i + each.strategy());

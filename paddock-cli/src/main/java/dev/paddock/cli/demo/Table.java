@@ -67,7 +67,7 @@ final class Table {
             String.format(
                 Locale.ROOT,
                 "%d processes x %d callers on Redis %s. A load takes %d ms. Locks and leases"
-                    + " last %d ms%s.",
+                    + " last %d ms%s.%s",
                 settings.processes(),
                 settings.callers(),
                 redisVersion,
@@ -75,7 +75,12 @@ final class Table {
                 settings.leaseMillis(),
                 find(rows, "recipe") == null
                     ? ""
-                    : " (" + CacheAside.Recipe.LONG_LOCK_MILLIS / 1000 + " s in recipe)"),
+                    : " (" + CacheAside.Recipe.LONG_LOCK_MILLIS / 1000 + " s in recipe)",
+                settings.sourceConnections() == 0
+                    ? ""
+                    : " Source connections per process in a cache stampede: "
+                        + settings.sourceConnections()
+                        + "."),
             WIDTH);
     lines.add("");
     lines.add(

@@ -31,12 +31,7 @@ final class Screenshots {
   private record Shot(String name, String settings, int width, int height) {}
 
   private static final List<Shot> SHOTS =
-      List.of(
-          new Shot(
-              "lab",
-              "a=unprotected&b=paddock-killed&pa=4&ca=50&la=200&ea=150&pb=4&cb=50&lb=200&eb=150",
-              1280,
-              1100));
+      List.of(new Shot("lab", "a=unprotected&b=paddock-wait&na=5&nb=5", 1280, 1100));
 
   private Screenshots() {}
 

@@ -23,7 +23,7 @@ final class DemoCommandTest {
   @Test
   void settings_noOptions_areTheDocumentedDefaults() {
     assertThat(parsed().settings())
-        .isEqualTo(new Settings(4, 50, 200, 150, 1, null, Topology.STANDALONE));
+        .isEqualTo(new Settings(4, 50, 200, 150, 1, null, Topology.STANDALONE, 0));
   }
 
   @Test
@@ -35,10 +35,20 @@ final class DemoCommandTest {
                     "--load-time=1s",
                     "--lease=250ms",
                     "--repeat=3",
+                    "--source-connections=7",
                     "--redis=redis://localhost:6380/2")
                 .settings())
         .isEqualTo(
-            new Settings(2, 5, 1000, 250, 3, "redis://localhost:6380/2", Topology.STANDALONE));
+            new Settings(2, 5, 1000, 250, 3, "redis://localhost:6380/2", Topology.STANDALONE, 7));
+  }
+
+  @Test
+  void sizes_limitedSource_applyOnlyToTheStampede() {
+    DemoCommand command = parsed("--source-connections=1", "--only=unprotected,plain-del");
+
+    assertThat(command.experiments())
+        .extracting(each -> each.sizes(command.settings()).sourceConnections())
+        .containsExactly(1, 0);
   }
 
   @Test

@@ -37,7 +37,7 @@ final class DemoIT {
   private static final List<String> LONG_LEASE = List.of("--load-time=1500ms", "--lease=1s");
 
   private static final Settings SETTINGS =
-      new Settings(2, 5, 300, 200, 1, null, Topology.STANDALONE);
+      new Settings(2, 5, 300, 200, 1, null, Topology.STANDALONE, 0);
   private static final Duration LIMIT = DemoJar.LIMIT;
 
   @TempDir private Path folder;
@@ -74,6 +74,24 @@ final class DemoIT {
     assertThat(report.experiments().get(1).loads())
         .isGreaterThan(report.experiments().get(2).loads());
     assertThat(run.err()).contains("[1/3] unprotected");
+  }
+
+  @Test
+  @Tag("full")
+  void demo_limitedSource_queuesAnUnprotectedHerd() throws Exception {
+    DemoJar.Run run =
+        run(
+            "--only=unprotected",
+            "--source-connections=1",
+            "--load-time=500ms",
+            "--lease=250ms",
+            "--json");
+
+    assertThat(run.exitCode()).describedAs(run.err() + run.out()).isZero();
+    Row herd = run.json().experiments().get(0);
+    assertThat(herd.mostLoadsAtOnce()).isEqualTo(herd.processes());
+    // At least four of a process's five callers load, so one queues behind three.
+    assertThat(herd.waitMillis().max()).isGreaterThan(1000);
   }
 
   @Test

@@ -17,7 +17,7 @@ final class LiveDemoIT {
   @Test
   void run_stoppedWhileRedisStarts_doesNotBeginThoughTheInterruptIsLost() {
     LivePlan plan =
-        new LivePlan("paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null);
+        new LivePlan("paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null, null);
     List<String> told = new CopyOnWriteArrayList<>();
     try (LiveDemo demo = new LiveDemo()) {
       assertThatExceptionOfType(InterruptedException.class)

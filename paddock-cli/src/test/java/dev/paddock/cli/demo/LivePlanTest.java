@@ -8,17 +8,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.paddock.cli.process.Json;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class LivePlanTest {
   private static LivePlan of(String experiment, String topology) {
-    return new LivePlan(experiment, topology, 2, 5, 200, 150, null, null, null, null);
+    return new LivePlan(experiment, topology, 2, 5, 200, 150, null, null, null, null, null);
   }
 
   private static LivePlan free(String strategy, String option, String topology, String fault) {
-    return new LivePlan("free", topology, 2, 5, 200, 1000, strategy, option, option, fault);
+    return new LivePlan("free", topology, 2, 5, 200, 1000, strategy, option, option, fault, null);
   }
 
   @Test
@@ -66,8 +67,35 @@ final class LivePlanTest {
       int processes, int callers, long load, long lease, String message) {
     LivePlan plan =
         new LivePlan(
-            "paddock-wait", "standalone", processes, callers, load, lease, null, null, null, null);
+            "paddock-wait",
+            "standalone",
+            processes,
+            callers,
+            load,
+            lease,
+            null,
+            null,
+            null,
+            null,
+            null);
     assertThatIllegalArgumentException().isThrownBy(plan::check).withMessage(message);
+  }
+
+  @Test
+  void check_sourceConnections_areOptionalAndBounded() {
+    String plan =
+        """
+        {"experiment":"unprotected","topology":"standalone","processes":2,"callers":5,
+         "loadMillis":200,"leaseMillis":150
+        """;
+    LivePlan without = Json.read(plan + "}", LivePlan.class);
+    LivePlan negative = Json.read(plan + ",\"sourceConnections\":-1}", LivePlan.class);
+
+    without.check();
+    assertThat(without.toSettings().sourceConnections()).isZero();
+    assertThatIllegalArgumentException()
+        .isThrownBy(negative::check)
+        .withMessage("source connections: must be from 0 to 200, is -1");
   }
 
   @ParameterizedTest

@@ -20,7 +20,7 @@ final class MessagesTest {
     return Stream.of(
         new Order.Hello(3, "redis://:geheim@localhost", "prefix:", List.of(4711L, 4712L), true),
         new Order.Outlive(List.of(4713L)),
-        new Order.Aggregation(200, true, false, true, false),
+        new Order.Aggregation(200, true, false, true, false, 5),
         new Order.LetGo(List.of(1_000_001L)),
         new Order.InvalidationReturned(1_700_000_000_000_000L),
         new Order.Run(1, Strategy.PADDOCK_STALE, CELL, 50, 1_700_000_000_000_000L, 3, true, 60_000),

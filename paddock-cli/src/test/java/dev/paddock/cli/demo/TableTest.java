@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class TableTest {
   private static final Settings SETTINGS =
-      new Settings(4, 50, 200, 150, 1, null, Topology.STANDALONE);
+      new Settings(4, 50, 200, 150, 1, null, Topology.STANDALONE, 0);
 
   private static final ColdStartFigures SLOW =
       new ColdStartFigures(600, 75, 91, null, ColdStartFigures.THROUGHPUT_TARGET);
@@ -77,7 +77,7 @@ final class TableTest {
                         new Waits(60000, 60000, 60000),
                         999_999L,
                         experiment.expected(
-                            new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE)),
+                            new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0)),
                         "after 60 s: still no " + "x".repeat(200),
                         true,
                         experiment instanceof ColdStart ? SLOW : null))

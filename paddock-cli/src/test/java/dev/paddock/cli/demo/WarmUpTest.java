@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class WarmUpTest {
   private static final Settings SMALLEST =
-      new Settings(2, 5, 100, 75, 1, null, Topology.STANDALONE);
+      new Settings(2, 5, 100, 75, 1, null, Topology.STANDALONE, 0);
   private static final Settings LARGEST =
-      new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE);
+      new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0);
 
   private static List<Experiment> named(String... names) {
     return Catalogue.all().stream()

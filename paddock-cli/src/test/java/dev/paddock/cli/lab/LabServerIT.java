@@ -36,7 +36,8 @@ final class LabServerIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
   private static final String PLAN =
       Json.write(
-          new LivePlan("paddock-churn", "standalone", 2, 5, 2000, 1500, null, null, null, null));
+          new LivePlan(
+              "paddock-churn", "standalone", 2, 5, 2000, 1500, null, null, null, null, null));
 
   private final HttpClient client = HttpClient.newHttpClient();
 
@@ -160,7 +161,8 @@ final class LabServerIT {
     try (LabServer server = new LabServer(0)) {
       String plan =
           Json.write(
-              new LivePlan("paddock-wait", "standalone", 9, 5, 200, 150, null, null, null, null));
+              new LivePlan(
+                  "paddock-wait", "standalone", 9, 5, 200, 150, null, null, null, null, null));
       HttpResponse<String> response = post(server.uri() + "api/runs", plan);
       assertThat(response.statusCode()).isEqualTo(400);
       assertThat(response.body()).contains("processes: must be from 2 to 8, is 9");

@@ -15,7 +15,8 @@ final class RunTest {
     Run run =
         new Run(
             "1",
-            new LivePlan("paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null));
+            new LivePlan(
+                "paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null, null));
     run.cancel();
     run.tell("{\"t\":\"row\"}");
     assertThat(run.lines()).containsExactly("{\"t\":\"stopped\"}", "{\"t\":\"end\"}");
