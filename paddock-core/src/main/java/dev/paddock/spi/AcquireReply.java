@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param seq the number of the grant within the epoch: the requester's for a grant, or the holder's
  *     for {@code STALE} and {@code WAIT}; otherwise 0
  * @param leftMillis the remaining duration of the state for {@code FRESH}, {@code STALE}, {@code
- *     WAIT}, {@code COOLDOWN}, {@code HOLDOFF} and {@code MINE}; otherwise 0
+ *     WAIT}, {@code COOLDOWN}, {@code HOLDOFF} and {@code MINE}; otherwise unspecified
  * @param entry the stored value, if there is one and the status includes it
  * @param unreadable whether a stored value could not be parsed; {@code entry} is then null
  * @param note the holder's {@link AcquireRequest#note} for {@code STALE} and {@code WAIT}, if the

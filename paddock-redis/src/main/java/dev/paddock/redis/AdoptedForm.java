@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A fill is refused if the key was invalidated or put during the load, if its lease record was
  * deleted, or if any client has stored another value. A client that deletes only the value does not
- * stop a fill.
+ * stop the fill of a miss.
  */
 public final class AdoptedForm {
   private static final byte[] LEASE_START = "pdk:adopted:{".getBytes(US_ASCII);

@@ -92,7 +92,8 @@ enum ValueForm {
 
     @Override
     byte[] identity(StoredEntry entry) {
-      return ScriptText.sha1(encode(entry)).getBytes(US_ASCII);
+      long window = RawValues.ttlMillis(entry.payload());
+      return (window > 0 ? "<" + window : ScriptText.sha1(encode(entry))).getBytes(US_ASCII);
     }
 
     @Override

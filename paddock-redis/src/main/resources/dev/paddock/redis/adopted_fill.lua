@@ -5,15 +5,17 @@
 --            expiry, - to delete V instead), 4 channels (P plain, S sharded)
 -- Reply      status (STORED, STORED_LATE, SUPERSEDED, INVALIDATED, REFUSED), now
 -- Invariant  Stores only while L still has the epoch, and replaces only the value that L names.
+--            An early refresh does not restore a value that was deleted before its expiry.
 --            Within an epoch a lower seq never replaces a higher one.
 
 local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 local text = redis.pcall('GET', L)
 
--- The usual case: L still begins with this grant, nobody waits, and there is no value.
+-- The usual case: L still begins with this grant, nobody waits, and there is no value. The record
+-- of an early refresh is longer.
 if type(text) == 'string' and sub(text, 1, GRANT) == grant and sub(text, AWAITED, AWAITED) == '0'
-  and ttl ~= '-' then
+  and ttl ~= '-' and #text < 249 then
   local reply
   if ttl == '0' then
     reply = redis.pcall('SET', V, bytes, 'NX')
@@ -41,6 +43,12 @@ local function free(status)
   return answer(status)
 end
 
+local function end_epoch()
+  write('DEL', L)
+  tell(record, channels)
+  return answer('INVALIDATED')
+end
+
 if epoch == NO_EPOCH or record.epoch ~= epoch then
   return free('INVALIDATED')
 end
@@ -54,9 +62,7 @@ elseif found then
   local filled_by = adopted_seq(record, redis.sha1hex(found))
   if not filled_by then
     -- Written in mid-load by a client that does not know of L. It ends the epoch, as PUT does.
-    write('DEL', L)
-    tell(record, channels)
-    return answer('INVALIDATED')
+    return end_epoch()
   end
   if filled_by > seq then
     return free('SUPERSEDED')
@@ -64,6 +70,8 @@ elseif found then
   if filled_by == seq then
     return free('STORED')
   end
+elseif deleted_early(record) then
+  return end_epoch()
 end
 
 if ttl == '-' then

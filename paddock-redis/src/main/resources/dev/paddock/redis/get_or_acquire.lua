@@ -5,7 +5,9 @@
 --            without leading zeros, 4 not after (server ms), 5 mode (NORMAL, REPLACE_STALE,
 --            REPLACE_BROKEN, FORCED), 6 degraded (1 or 0), 7 the header seen, from soft expiry to
 --            schema version, or empty, 8 channels (P plain, S sharded), 9 optional: A for an
---            adopted value; 7 is then its SHA-1, and the reply has = in front of the value,
+--            adopted value; 7 is then its SHA-1, and the reply has = in front of the value. For an
+--            early refresh, 7 is < and a number of ms: a value with at most that TTL left counts
+--            as seen, the reply has only the =, and a HIT has the TTL that is left (0 for none),
 --            10 optional: N, the note to keep with the lease (16 digits) and, to take over a live
 --            lease, its epoch and seq
 -- Reply      status, now, epoch, seq, ms left, U if something unreadable is stored else -, value or
@@ -58,14 +60,23 @@ if now > not_after then
   return reply_with('TOO_LATE', NO_EPOCH, 0, 0)
 end
 
-local v, digest = nil, ''
+local window = adopted and sub(seen, 1, 1) == '<' and number(sub(seen, 2))
+local v, digest, ttl_left = nil, '', 0
 if failed(found) then
   if not wrong_type(found) then
     raise(found)
   end
   unreadable = 'U'
 elseif found then
-  if adopted then
+  if window then
+    ttl_left = read('PTTL', V)
+    if ttl_left < 0 or ttl_left > window then
+      ttl_left = ttl_left < 0 and 0 or ttl_left
+    else
+      digest = redis.sha1hex(found)
+    end
+    v, found = {soft = now + 1, identity = digest ~= '' and seen}, ''
+  elseif adopted then
     -- Fresh while it exists, so only the other modes can replace it and need its identity.
     digest = mode == 'NORMAL' and '' or redis.sha1hex(found)
     v = {soft = now + 1, identity = digest}
@@ -82,6 +93,10 @@ elseif found then
 end
 local fresh = v and now < v.soft
 local record = lease(text)
+if not v and deleted_early(record) then
+  -- The refresh that this record belongs to will be refused, so nobody should wait for it.
+  record.epoch, record.owner, record.live = NO_EPOCH, NOBODY, false
+end
 local mine = owns(record, owner)
 
 if fresh and mode ~= 'FORCED' and not (mode == 'REPLACE_STALE' and v.identity == seen) then
@@ -89,7 +104,7 @@ if fresh and mode ~= 'FORCED' and not (mode == 'REPLACE_STALE' and v.identity ==
     write('DEL', L)
     tell(record, channels)
   end
-  return reply_with('HIT', NO_EPOCH, 0, 0)
+  return reply_with('HIT', NO_EPOCH, 0, ttl_left)
 end
 
 if record.hold_off > now then
@@ -153,6 +168,9 @@ local grace_millis = number(grace)
 local ttl_millis = record.absent and grace_millis or lasting(grace_millis)
 local replaces = digest == '' and no_value
   or ' ' .. digest .. ' ' .. decimal(epoch == record.epoch and adopted_seq(record, digest) or 0, 10)
+if window and v then
+  note = (bid and note or ' ---------------- ----------------') .. ' ' .. decimal(now + ttl_left, 16)
+end
 -- Who waited for the last holder waits for this one.
 local reply = redis.pcall('SET', L,
   record_of(owner .. ' ' .. epoch .. ' ' .. decimal(seq, 10), decimal(now + lease_digits, 16),

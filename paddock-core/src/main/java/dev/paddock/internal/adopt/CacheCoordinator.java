@@ -15,13 +15,16 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.ClaimCall;
 import dev.paddock.internal.load.FlightTable;
+import dev.paddock.internal.load.GrantObserver;
 import dev.paddock.internal.store.ClientCircuit;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.spi.StoredEntry;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -37,6 +40,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final FlightTable<K, V> flights;
   private final CallOptions<K, V> options;
   private final BooleanSupplier enabled;
+  private final @Nullable AdoptedRefreshes refreshes;
   private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
 
   public CacheCoordinator(
@@ -48,15 +52,19 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.flights = flights;
     this.options = options.expectMiss();
     this.enabled = enabled;
+    this.refreshes =
+        cache.early().isOn() && cache.config().keyFormat() instanceof RawValues
+            ? new AdoptedRefreshes(cache.engine().env(), cache.config(), this::refresh)
+            : null;
   }
 
   @Override
   public Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
-    ClaimCall<K, V> call = call(key, options, blocking, claimant);
+    GrantObserver observer = refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
+    ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
     if (unreadable != null) {
-      byte[] payload = RawValues.payload(unreadable, null);
-      call.broken = new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
+      call.broken = RawValues.seen(unreadable);
       cache.events().unreadable(call.storeKey, "the application's cache could not read it");
     }
     if (admit(call)) {
@@ -67,7 +75,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, Claimant claimant) {
-    ClaimCall<K, V> call = call(key, options, blocking, claimant);
+    ClaimCall<K, V> call = call(key, options, blocking, claimant, GrantObserver.NONE);
     call.storeFailed = true;
     call.inProcess = true;
     if (admit(call)) {
@@ -77,8 +85,34 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
+  public @Nullable Refreshes refreshes() {
+    return refreshes;
+  }
+
+  private Claim refresh(
+      byte[] key, Duration window, boolean blocking, Claimant claimant, GrantObserver observer) {
+    ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
+    if (admit(call)) {
+      flights.refreshAlone(call, RawValues.expiringWithin(window));
+    }
+    return call;
+  }
+
+  @Override
+  public @Nullable Duration withJitter(byte[] key, @Nullable Duration timeToLive) {
+    double jitter = cache.config().jitter();
+    if (jitter == 0 || timeToLive == null || timeToLive.isZero() || timeToLive.isNegative()) {
+      return timeToLive;
+    }
+    double uniform = (double) (KeysInUse.hash(key) >>> 11) * 0x1.0p-53;
+    long millis = RawValues.ttlMillis(RawValues.payload(new byte[0], timeToLive));
+    return Duration.ofMillis(EntryFactory.jittered(millis, jitter, uniform));
+  }
+
+  @Override
   public Claim acquirePermit(boolean blocking, Claimant claimant) {
-    ClaimCall<K, V> call = call(UNCACHED, options.otherwise(Otherwise.fail()), blocking, claimant);
+    ClaimCall<K, V> call =
+        call(UNCACHED, options.otherwise(Otherwise.fail()), blocking, claimant, GrantObserver.NONE);
     if (!enabled.getAsBoolean()) {
       call.answer().complete(new Claim.Unstored(null));
     } else if (admit(call)) {
@@ -94,9 +128,19 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.
   private ClaimCall<K, V> call(
-      byte[] key, CallOptions<K, V> terms, boolean blocking, Claimant claimant) {
+      byte[] key,
+      CallOptions<K, V> terms,
+      boolean blocking,
+      Claimant claimant,
+      GrantObserver observer) {
     return ClaimCall.of(
-        (K) key, storeKey(key), terms, cache.engine().env().nanoTime(), blocking, claimant);
+        (K) key,
+        storeKey(key),
+        terms,
+        cache.engine().env().nanoTime(),
+        blocking,
+        claimant,
+        observer);
   }
 
   private boolean admit(ClaimCall<K, V> call) {

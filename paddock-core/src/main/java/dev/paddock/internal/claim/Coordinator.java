@@ -5,6 +5,7 @@
 package dev.paddock.internal.claim;
 
 import dev.paddock.Cache;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,15 @@ public interface Coordinator {
    * Grant.Fill#UNPROTECTED}.
    */
   Claim claimInProcess(byte[] key, boolean blocking, Claimant claimant);
+
+  /** Returns null unless the cache has {@code earlyRefresh} or {@code earlyRefreshAt}. */
+  @Nullable Refreshes refreshes();
+
+  /**
+   * Shortens a TTL by the cache's jitter. The amount depends only on the key, so that every process
+   * can tell a value's age from the TTL that is left. A TTL that means no expiry is unchanged.
+   */
+  @Nullable Duration withJitter(byte[] key, @Nullable Duration timeToLive);
 
   /** Queues for the load limit, for a load that is neither shared nor stored. */
   Claim acquirePermit(boolean blocking, Claimant claimant);

@@ -8,6 +8,7 @@ import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.Codec;
 import dev.paddock.KeyFormat;
+import dev.paddock.spi.StoredEntry;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -48,6 +49,20 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     }
     Duration bounded = timeToLive.compareTo(LONGEST) > 0 ? LONGEST : timeToLive;
     return wrap(bytes, 0, Math.max(1, bounded.toMillis()));
+  }
+
+  /** Wraps bytes that are, or were, in the store. */
+  public static StoredEntry seen(byte[] bytes) {
+    return entry(payload(bytes, null));
+  }
+
+  /** Stands for any stored value that has at most this TTL left. */
+  public static StoredEntry expiringWithin(Duration window) {
+    return entry(payload(new byte[0], window));
+  }
+
+  private static StoredEntry entry(byte[] payload) {
+    return new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
   }
 
   public static byte[] wrap(byte[] bytes, int from, long ttlMillis) {

@@ -68,7 +68,7 @@ public final class EntryFactory {
    * @param jitter the largest part, 0 to 0.5
    * @param random uniform in [0, 1)
    */
-  static long jittered(long millis, double jitter, double random) {
+  public static long jittered(long millis, double jitter, double random) {
     return Math.max(1, (long) ((double) millis * (1 - jitter * random)));
   }
 

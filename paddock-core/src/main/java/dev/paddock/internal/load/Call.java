@@ -12,6 +12,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
+import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -196,6 +197,9 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /** Somebody else is loading, and from now on the caller waits; called in the flight's turn. */
   public void waits() {}
+
+  /** Ends a claim for a refresh that the store has not granted, or has failed to answer. */
+  void notGranted(@Nullable AcquireReply reply) {}
 
   /** Loads the key after this caller has had its stale value; called once a load is wanted. */
   public @Nullable Loader<K, V> backgroundLoader() {

@@ -11,6 +11,7 @@ import dev.paddock.Lookup;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.RawValues;
+import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** Takes a loader's place: it hands the run to the caller, who ends it through its grant. */
-  record Handover<K, V>(CompletableFuture<Answer> answer, boolean blocking, Claimant claimant)
+  record Handover<K, V>(
+      CompletableFuture<Answer> answer, boolean blocking, Claimant claimant, GrantObserver observer)
       implements Loader<K, V>, Claimant.Source {
     @Override
     public @Nullable V load(K key, LoadContext<K, V> context) {
       LoadRun<K, V> run = (LoadRun<K, V>) context;
-      if (!answer.complete(new GrantedLoad<>(run))) {
+      if (!answer.complete(new GrantedLoad<>(run, observer))) {
         run.giveUp();
       }
       return null;
@@ -42,11 +44,12 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
       CallOptions<K, V> options,
       long startNanos,
       boolean blocking,
-      Claimant claimant) {
+      Claimant claimant,
+      GrantObserver observer) {
     return new ClaimCall<>(
         key,
         storeKey,
-        new Handover<>(new CompletableFuture<>(), blocking, claimant),
+        new Handover<>(new CompletableFuture<>(), blocking, claimant, observer),
         options,
         startNanos);
   }
@@ -83,7 +86,16 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   @Override
   public void waits() {
-    waiting.complete(true);
+    if (refreshing) {
+      notGranted(null);
+    } else {
+      waiting.complete(true);
+    }
+  }
+
+  @Override
+  void notGranted(@Nullable AcquireReply reply) {
+    answer().complete(new Unstored(reply));
   }
 
   @Override

@@ -106,7 +106,9 @@ public final class Flight<K, V> {
     /** One caller's request for the degraded load beside the holder. */
     DEGRADED,
     /** One caller's own load, without a lease; nothing is shared or stored. */
-    PRIVATE
+    PRIVATE,
+    /** One caller's early refresh of an adopted value, which ends unless it gets the lease. */
+    REFRESH
   }
 
   /** At least between two refreshes of a value that is then not stored. */
@@ -481,8 +483,15 @@ public final class Flight<K, V> {
       // Closed meanwhile, and given back then.
       return;
     }
+    if (mode == Mode.REFRESH) {
+      if (reply != null && reply.granted()) {
+        onGranted(reply);
+      } else {
+        finish().forEach(call -> call.notGranted(reply));
+      }
+      return;
+    }
     if (reply == null) {
-
       goOnWithoutStore();
       return;
     }
@@ -1087,14 +1096,18 @@ public final class Flight<K, V> {
   }
 
   private void onLoadFailed(LoadAttempt<K, V> load, Throwable failure) {
-    Duration coolDown = Objects.requireNonNullElse(load.run().ownCoolDown(), config.coolDown());
+    // The backoff of a refresh is local, because one in the store would outlast the value.
+    Duration coolDown =
+        mode == Mode.REFRESH
+            ? Duration.ZERO
+            : Objects.requireNonNullElse(load.run().ownCoolDown(), config.coolDown());
     Duration retryAfter = lease != null || localOnly || outage ? coolDown : Duration.ZERO;
     load.keepFailure(failure, retryAfter);
     table.waiting.unstored(key, load.loadNanos(), true);
     dropLease(Limits.millisRoundedUp(coolDown));
     Call<K, V> sponsor = requireNonNull(load.sponsor);
     List<Call<K, V>> all = finish();
-    if (!all.contains(sponsor) || table.fallbacks.hasStale(sponsor)) {
+    if (mode == Mode.REFRESH || !all.contains(sponsor) || table.fallbacks.hasStale(sponsor)) {
       cache.events().refreshFailed(key, failure);
     }
     List<Call<K, V>> again = new ArrayList<>();

@@ -150,6 +150,12 @@ public final class FlightTable<K, V> {
     return true;
   }
 
+  /** Starts a claim's early refresh. A miss cannot join it, and waits through the store instead. */
+  public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
+    call.refreshing = true;
+    begin(newFlight(call.storeKey, Flight.Mode.REFRESH, due), List.of(call), null);
+  }
+
   /** Runs a background batch, which counts as one refresh; false if too many are queued. */
   public boolean refreshBatch(Call.Step step) {
     if (cache.limiter() != null) {

@@ -27,9 +27,18 @@ public final class GrantedLoad<K, V> implements Grant {
   private final AtomicReference<CompletableFuture<?>> ownWrites =
       new AtomicReference<>(completedFuture(true));
 
-  GrantedLoad(LoadRun<K, V> run) {
+  private final GrantObserver observer;
+  private final CompletableFuture<@Nullable FillOutcome> settled;
+  private volatile @Nullable Duration filledFor;
+
+  GrantedLoad(LoadRun<K, V> run, GrantObserver observer) {
     this.run = run;
     this.attempt = requireNonNull(run.attempt);
+    this.observer = observer;
+    this.settled =
+        attempt.settled.whenComplete(
+            (outcome, never) ->
+                observer.ended(FillWriter.isProof(outcome), filledFor, attempt.loadNanos()));
   }
 
   public StoreKey key() {
@@ -75,15 +84,19 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public CompletableFuture<Fill> fill(byte[] bytes, @Nullable Duration timeToLive) {
+    if (!observer.accepts(bytes)) {
+      return skip(null).thenApply(skipped -> Fill.SKIPPED);
+    }
     if (!ended.compareAndSet(false, true)) {
       return completedFuture(Fill.SKIPPED);
     }
+    filledFor = timeToLive;
     V payload = cast(RawValues.payload(bytes, timeToLive));
     return requireNonNull(ownWrites.get())
         .thenCompose(
             written -> {
               run.endGranted(payload, null);
-              return attempt.settled.thenApply(this::describe);
+              return settled.thenApply(this::describe);
             });
   }
 
@@ -103,7 +116,7 @@ public final class GrantedLoad<K, V> implements Grant {
       run.skipCaching();
       run.endGranted(note == null ? null : cast(note), null);
     }
-    return attempt.settled;
+    return settled;
   }
 
   @Override
@@ -111,7 +124,7 @@ public final class GrantedLoad<K, V> implements Grant {
     if (ended.compareAndSet(false, true)) {
       run.endGranted(null, failure);
     }
-    return attempt.settled;
+    return settled;
   }
 
   @Override
@@ -119,7 +132,7 @@ public final class GrantedLoad<K, V> implements Grant {
     if (ended.compareAndSet(false, true)) {
       run.giveUp();
     }
-    return attempt.settled;
+    return settled;
   }
 
   @Override

@@ -8,18 +8,18 @@ import dev.paddock.spi.ShortLock;
 import java.util.Arrays;
 
 /** The durations of one method's most recent loads. Thread-safe. */
-final class LoadTimes {
+public final class LoadTimes {
   private final ShortLock lock = new ShortLock();
   private final long[] millis = new long[16];
   private long count;
   private volatile long usualMillis;
 
   /** The upper quartile, which a few slow keys do not move; 0 before the first load. */
-  long usualMillis() {
+  public long usualMillis() {
     return usualMillis;
   }
 
-  void add(long loadMillis) {
+  public void add(long loadMillis) {
     lock.lock();
     try {
       millis[(int) (count++ % millis.length)] = loadMillis;

@@ -239,12 +239,15 @@ public final class WaitPolicy {
     }
   }
 
+  /** Names a {@link Claimant#method} in a warning. */
+  public static String nameOf(Object method) {
+    return method instanceof Method declared
+        ? declared.getDeclaringClass().getSimpleName() + "." + declared.getName()
+        : method.toString();
+  }
+
   private static String warning(Call<?, ?> call, Cause cause) {
-    Object method = method(call);
-    String name =
-        method instanceof Method declared
-            ? declared.getDeclaringClass().getSimpleName() + "." + declared.getName()
-            : method.toString();
+    String name = nameOf(method(call));
     return cause == Cause.HEDGED
         ? "a load took longer than usual, so a waiter runs "
             + name

@@ -29,13 +29,20 @@ final class AdoptedNode {
   private final Fleet fleet;
 
   AdoptedNode(Fleet fleet, String name, UnaryOperator<CacheBuilder<Object, Object>> settings) {
+    this(fleet, name, Duration.ZERO, settings);
+  }
+
+  AdoptedNode(
+      Fleet fleet,
+      String name,
+      Duration coolDown,
+      UnaryOperator<CacheBuilder<Object, Object>> settings) {
     this.fleet = fleet;
     fleet.storeWrapper = store -> AdoptedForm.over((env, options) -> store).open(fleet.env, null);
     node = fleet.node(name);
     cache =
         RawValues.build(
-            settings.apply(
-                node.paddock.cache("adopted", RawValues.INSTANCE).coolDown(Duration.ZERO)));
+            settings.apply(node.paddock.cache("adopted", RawValues.INSTANCE).coolDown(coolDown)));
     coordinator = Coordinator.of(cache);
     writes = coordinator.writes();
   }

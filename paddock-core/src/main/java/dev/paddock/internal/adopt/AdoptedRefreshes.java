@@ -1,0 +1,186 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import dev.paddock.CacheConfiguration;
+import dev.paddock.internal.adopt.KeysInUse.KeyState;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.Refreshes;
+import dev.paddock.internal.load.GrantObserver;
+import dev.paddock.internal.load.WaitPolicy;
+import dev.paddock.spi.AcquireReply;
+import dev.paddock.spi.Environment;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the early refreshes of one adopted cache, and reports their ends to the schedule. */
+final class AdoptedRefreshes implements Refreshes {
+  /** Asks for the lease of a value that expires within the window. */
+  interface Requests {
+    Claim refresh(
+        byte[] key, Duration window, boolean blocking, Claimant claimant, GrantObserver observer);
+  }
+
+  private record RefreshClaim(CompletableFuture<Answer> answer, CompletableFuture<?> waiting)
+      implements Claim {}
+
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final int HITS_BEFORE_WARNING = 100;
+  private static final Object ANY_METHOD = "the loader";
+
+  private final String name;
+  private final RefreshSchedule schedule;
+  private final Requests requests;
+
+  /** Per method, the hits in transactions that remain until the warning. */
+  private final Map<Object, AtomicInteger> untilWarning = new ConcurrentHashMap<>();
+
+  AdoptedRefreshes(Environment env, CacheConfiguration<?, ?> config, Requests requests) {
+    this.name = config.name();
+    this.schedule = new RefreshSchedule(env, config);
+    this.requests = requests;
+  }
+
+  @Override
+  public boolean isDue(byte[] key, @Nullable Object method, boolean inTransaction) {
+    Object reader = Objects.requireNonNullElse(method, ANY_METHOD);
+    KeyState state = schedule.key(key);
+    Object refresher = state.refresher;
+    if (refresher != null && !refresher.equals(reader)) {
+      state.readByAnother = true;
+    }
+    warnIfAlwaysInTransaction(reader, inTransaction);
+    return schedule.onHit(state) && !inTransaction && schedule.take(state);
+  }
+
+  private void warnIfAlwaysInTransaction(Object method, boolean inTransaction) {
+    AtomicInteger left = untilWarning.get(method);
+    if (left == null) {
+      left = untilWarning.computeIfAbsent(method, first -> new AtomicInteger(HITS_BEFORE_WARNING));
+    }
+    if (left.get() <= 0) {
+      return;
+    }
+    if (!inTransaction) {
+      left.set(0);
+    } else if (left.decrementAndGet() == 0) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "Cache "
+              + name
+              + ": "
+              + WaitPolicy.nameOf(method)
+              + " has only been called inside transactions, where it never refreshes a value"
+              + " early. Call it before the transaction begins.");
+    }
+  }
+
+  @Override
+  public Claim claim(
+      byte[] key, byte[] hit, @Nullable Duration timeToLive, boolean blocking, Claimant claimant) {
+    KeyState state = schedule.key(key);
+    long ttl = nanos(timeToLive);
+    if (ttl == 0) {
+      schedule.onExpiry(state, 0, 0);
+      return new RefreshClaim(
+          CompletableFuture.completedFuture(new Claim.Unstored(null)), new CompletableFuture<>());
+    }
+    Duration window = Duration.ofNanos(Math.max(1, schedule.windowNanos(state, ttl)));
+    Refresh refresh = new Refresh(state, hit);
+    Claim claim = requests.refresh(key, window, blocking, claimant, refresh);
+    // The caller sees its answer only after the schedule has.
+    CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
+    var unused =
+        claim
+            .answer()
+            .whenComplete(
+                (found, failure) -> {
+                  if (found instanceof Grant grant) {
+                    refresh.begin(claimant);
+                    if (!answer.complete(grant)) {
+                      var ignored = grant.skip(null);
+                    }
+                  } else {
+                    onNotGranted(state, found, ttl);
+                    answer.complete(new Claim.Unstored(null));
+                  }
+                });
+    return new RefreshClaim(answer, claim.waiting());
+  }
+
+  private void onNotGranted(KeyState state, Claim.@Nullable Answer answer, long ttlNanos) {
+    AcquireReply reply =
+        answer instanceof Claim.Unstored unstored && unstored.note() instanceof AcquireReply known
+            ? known
+            : null;
+    if (reply != null && reply.status() == AcquireReply.Status.HIT) {
+      schedule.onExpiry(state, TimeUnit.MILLISECONDS.toNanos(reply.leftMillis()), ttlNanos);
+    } else if (reply != null && reply.status() == AcquireReply.Status.FRESH) {
+      // If the other process fails, it tries again itself.
+      schedule.onNewValue(state, ttlNanos);
+    } else {
+      schedule.postpone(state);
+    }
+  }
+
+  private static long nanos(@Nullable Duration timeToLive) {
+    return timeToLive == null || timeToLive.isNegative() ? 0 : RefreshSchedule.nanos(timeToLive);
+  }
+
+  /** Forgets the expiry of a key that was not found, and learns the next one if its load stores. */
+  GrantObserver onMiss(byte[] key) {
+    KeyState state = schedule.key(key);
+    schedule.forget(state);
+    return (stored, timeToLive, loadNanos) -> {
+      if (stored) {
+        schedule.onStored(state, nanos(timeToLive), loadNanos);
+      }
+    };
+  }
+
+  private final class Refresh implements GrantObserver {
+    private final KeyState state;
+    private final byte[] hit;
+
+    Refresh(KeyState state, byte[] hit) {
+      this.state = state;
+      this.hit = hit;
+    }
+
+    void begin(Claimant claimant) {
+      schedule.onGranted(state);
+      state.readByAnother = false;
+      state.refresher = Objects.requireNonNullElse(claimant.method(), ANY_METHOD);
+    }
+
+    /**
+     * The method may have got its result from the cache itself, through another method on another
+     * thread. Storing that again would keep the value alive forever.
+     */
+    @Override
+    public boolean accepts(byte[] bytes) {
+      return !state.readByAnother || !Arrays.equals(bytes, hit);
+    }
+
+    @Override
+    public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+      state.refresher = null;
+      if (stored) {
+        schedule.onStored(state, nanos(timeToLive), loadNanos);
+      } else {
+        schedule.backOff(state, loadNanos);
+      }
+    }
+  }
+}

@@ -1,0 +1,98 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What this process knows about the keys that it reads most, in a table of fixed size. It holds
+ * hashes, never keys. Races and collisions only cost or delay a request to the store.
+ */
+final class KeysInUse {
+  /** The hits after which a key counts as hot. */
+  static final int HOT = 8;
+
+  private static final int SLOTS = 16_384;
+  private static final int WAYS = 4;
+
+  /** The state of one key. */
+  static final class KeyState {
+    private final long hash;
+
+    /** When a hit should next ask the store. */
+    final AtomicLong checkNanos;
+
+    /** Whether that time comes from the value's TTL or a backoff, and is not just a guess. */
+    volatile boolean scheduled;
+
+    /** The hits since {@link #sinceNanos}, up to {@link #HOT}. */
+    volatile int hits;
+
+    volatile long sinceNanos;
+    volatile long loadNanos;
+    volatile int failures;
+
+    /** The method that is refreshing the key in this process, if any. */
+    volatile @Nullable Object refresher;
+
+    /** Whether another method has had a hit during that refresh. */
+    volatile boolean readByAnother;
+
+    private KeyState(long hash, long nowNanos, long checkNanos) {
+      this.hash = hash;
+      this.sinceNanos = nowNanos;
+      this.checkNanos = new AtomicLong(checkNanos);
+    }
+  }
+
+  private final AtomicReferenceArray<@Nullable KeyState> slots = new AtomicReferenceArray<>(SLOTS);
+
+  /** FNV-1a, followed by a mixing step so that every bit depends on the last byte. */
+  static long hash(byte[] key) {
+    long hash = 0xcbf29ce484222325L;
+    for (byte each : key) {
+      hash = (hash ^ (each & 0xff)) * 0x100000001b3L;
+    }
+    hash = (hash ^ (hash >>> 32)) * 0x9e3779b97f4a7c15L;
+    return hash ^ (hash >>> 29);
+  }
+
+  /**
+   * Returns a key's state. A new key takes the place of the coldest one in its set.
+   *
+   * @param firstCheckNanos how long after now a new key is first due
+   */
+  KeyState of(byte[] key, long nowNanos, long firstCheckNanos) {
+    long hash = hash(key);
+    int first = (int) hash & (SLOTS - WAYS);
+    int coldest = first;
+    int lowest = Integer.MAX_VALUE;
+    for (int slot = first; slot < first + WAYS; slot++) {
+      KeyState found = slots.get(slot);
+      if (found != null && found.hash == hash) {
+        return found;
+      }
+      int worth = found == null ? -1 : worth(found, nowNanos);
+      if (worth < lowest) {
+        lowest = worth;
+        coldest = slot;
+      }
+    }
+    KeyState added = new KeyState(hash, nowNanos, nowNanos + firstCheckNanos);
+    slots.set(coldest, added);
+    return added;
+  }
+
+  /** A key that has had no hit since it became due is no longer in use. */
+  private static int worth(KeyState key, long nowNanos) {
+    if (key.refresher != null) {
+      return HOT + 1;
+    }
+    long overdue = nowNanos - key.checkNanos.get();
+    return overdue > key.checkNanos.get() - key.sinceNanos ? 0 : key.hits;
+  }
+}

@@ -1,0 +1,153 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.adopt;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import dev.paddock.CacheConfiguration;
+import dev.paddock.internal.adopt.KeysInUse.KeyState;
+import dev.paddock.internal.load.LoadTimes;
+import dev.paddock.spi.Environment;
+import java.time.Duration;
+
+/**
+ * Decides when a hit asks the store for an early refresh. An adopted value does not show its age,
+ * so a process learns its expiry from its own fills and from the answers to such requests. The
+ * store checks the TTL before it grants a refresh, so a wrong guess costs one command. Thread-safe.
+ */
+final class RefreshSchedule {
+  private static final long SECOND_NANOS = 1_000_000_000L;
+  private static final long MIN_WINDOW_NANOS = SECOND_NANOS / 10;
+  private static final long NO_EXPIRY_NANOS = 60 * SECOND_NANOS;
+  private static final int WINDOW_LOADS = 3;
+  private static final int MAX_DOUBLINGS = 5;
+
+  /** Keeps sums of times far from an overflow. */
+  private static final Duration LONGEST = Duration.ofDays(3_650);
+
+  private final Environment env;
+  private final double beta;
+  private final double part;
+  private final long minBackoffNanos;
+  private final long maxLoadNanos;
+  private final KeysInUse keys = new KeysInUse();
+  private final LoadTimes loads = new LoadTimes();
+
+  /** The TTL that was seen last, which stands in for that of keys not seen before. */
+  private volatile long usualTtlNanos;
+
+  RefreshSchedule(Environment env, CacheConfiguration<?, ?> config) {
+    this.env = env;
+    this.beta = config.earlyRefresh();
+    this.part = config.earlyRefreshAt();
+    this.minBackoffNanos = Math.max(SECOND_NANOS, config.coolDown().toNanos());
+    this.maxLoadNanos = config.maxLoadTime().toNanos();
+  }
+
+  static long nanos(Duration timeToLive) {
+    return (timeToLive.compareTo(LONGEST) > 0 ? LONGEST : timeToLive).toNanos();
+  }
+
+  KeyState key(byte[] key) {
+    return keys.of(key, env.nanoTime(), firstCheckNanos());
+  }
+
+  /** By then, a value that is seen now is due whatever its age. */
+  private long firstCheckNanos() {
+    return (long) ((double) usualTtlNanos * part);
+  }
+
+  /**
+   * Counts a hit. With {@code earlyRefreshAt} any key can be due. With {@code earlyRefresh} only a
+   * hot one can, because nobody is likely to wait for the next load of another.
+   */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // A lost hit only delays a request.
+  boolean onHit(KeyState key) {
+    long now = env.nanoTime();
+    if (key.hits < KeysInUse.HOT) {
+      if (beta > 0 && usualTtlNanos > 0 && now - key.sinceNanos > usualTtlNanos) {
+        forget(key);
+      }
+      key.hits++;
+    }
+    boolean hot = key.hits >= KeysInUse.HOT;
+    return now - key.checkNanos.get() >= 0 ? hot || beta == 0 : hot && !key.scheduled;
+  }
+
+  /** Returns true for one of the callers that have found the key due. */
+  boolean take(KeyState key) {
+    long now = env.nanoTime();
+    long check = key.checkNanos.get();
+    if (key.scheduled && now - check < 0) {
+      return false;
+    }
+    boolean taken = key.checkNanos.compareAndSet(check, now + SECOND_NANOS);
+    key.scheduled = true;
+    return taken;
+  }
+
+  /** How long before its expiry a value is due. */
+  long windowNanos(KeyState key, long ttlNanos) {
+    if (beta == 0) {
+      return (long) ((double) ttlNanos * (1 - part));
+    }
+    long load = Math.max(key.loadNanos, MILLISECONDS.toNanos(loads.usualMillis()));
+    long window = Math.max(MIN_WINDOW_NANOS, load == 0 ? ttlNanos / 10 : WINDOW_LOADS * load);
+    return Math.min(ttlNanos / 2, (long) (beta * (double) window));
+  }
+
+  /** The stored value has this much of its TTL left. Both are 0 if it does not expire. */
+  void onExpiry(KeyState key, long leftNanos, long ttlNanos) {
+    if (ttlNanos > 0) {
+      usualTtlNanos = ttlNanos;
+    }
+    key.failures = 0;
+    checkIn(key, leftNanos == 0 ? NO_EXPIRY_NANOS : leftNanos - windowNanos(key, ttlNanos));
+  }
+
+  void onStored(KeyState key, long ttlNanos, long loadNanos) {
+    loads.add(NANOSECONDS.toMillis(loadNanos) + 1);
+    key.loadNanos = loadNanos;
+    onNewValue(key, ttlNanos);
+  }
+
+  /** The key has, or is about to have, a new value. It has to become hot again. */
+  void onNewValue(KeyState key, long ttlNanos) {
+    key.hits = 0;
+    key.sinceNanos = env.nanoTime();
+    onExpiry(key, ttlNanos, ttlNanos);
+  }
+
+  void onGranted(KeyState key) {
+    checkIn(key, maxLoadNanos);
+  }
+
+  /** A refresh could not start. */
+  void postpone(KeyState key) {
+    checkIn(key, minBackoffNanos);
+  }
+
+  /** A refresh has stored nothing. Each further one doubles the pause, up to a limit. */
+  void backOff(KeyState key, long loadNanos) {
+    int failures = key.failures;
+    key.failures = Math.min(MAX_DOUBLINGS, failures + 1);
+    checkIn(key, Math.max(loadNanos, minBackoffNanos << failures));
+  }
+
+  /** The value is gone, and another process may load the next one. */
+  void forget(KeyState key) {
+    long now = env.nanoTime();
+    key.hits = 0;
+    key.sinceNanos = now;
+    key.scheduled = false;
+    key.checkNanos.set(now + firstCheckNanos());
+  }
+
+  private void checkIn(KeyState key, long nanos) {
+    key.checkNanos.set(env.nanoTime() + nanos);
+    key.scheduled = true;
+  }
+}
