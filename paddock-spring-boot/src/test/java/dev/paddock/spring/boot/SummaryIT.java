@@ -171,7 +171,7 @@ final class SummaryIT {
             REDIS.port(),
             ADOPTED,
             "paddock.defaults.serve-stale-for=1m",
-            "paddock.caches.books.time-to-live=1m",
+            "paddock.caches.books.fail-safe-for=1m",
             "paddock.caches.books.max-wait=1m",
             "paddock.caches.boks.max-wait=1m")
         .close();
@@ -179,7 +179,7 @@ final class SummaryIT {
     assertThat(log.getAll())
         .contains(
             "paddock.defaults.serve-stale-for has no effect",
-            "paddock.caches.books.time-to-live has no effect",
+            "paddock.caches.books.fail-safe-for has no effect",
             "paddock.caches.boks.* names no cache")
         .doesNotContain("books.max-wait", "defaults.lease-time");
   }

@@ -239,6 +239,19 @@ public final class CacheOptions {
     }
   }
 
+  /** Sets the options with the given property names, if they are set for this very cache. */
+  public static void applyOwn(
+      String cache,
+      PaddockProperties properties,
+      CacheBuilder<Object, Object> builder,
+      Set<String> names) {
+    for (Option<?> option : ALL) {
+      if (names.contains(option.name)) {
+        option.apply(cache, properties.getCaches().get(cache), new CacheSettings(), builder);
+      }
+    }
+  }
+
   /**
    * Returns the settings in force, whatever set them, under the names of their properties: text for
    * durations, numbers, and booleans. A setting that is off and has no value for that is left out.

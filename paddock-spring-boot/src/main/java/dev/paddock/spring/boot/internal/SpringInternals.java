@@ -19,6 +19,8 @@ import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.data.redis.cache.BatchStrategies;
 import org.springframework.data.redis.cache.BatchStrategy;
 import org.springframework.data.redis.cache.CacheStatisticsCollector;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheManager.RedisCacheManagerBuilder;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConfiguration;
@@ -161,6 +163,16 @@ public final class SpringInternals {
         "cacheWriter",
         RedisCacheWriter.class,
         "Spring Boot's cache manager is adopted by setting a final field");
+  }
+
+  /** Returns the configuration of the caches that a manager creates on demand. */
+  public static @Nullable RedisCacheConfiguration defaultConfiguration(RedisCacheManager manager) {
+    // The field's name differs between versions, and no other has its type.
+    return references(manager).stream()
+        .filter(field -> field.type() == RedisCacheConfiguration.class)
+        .findAny()
+        .map(field -> (RedisCacheConfiguration) field.get())
+        .orElse(null);
   }
 
   /** Returns the settings that a Lettuce factory was created with, or null if it has none. */

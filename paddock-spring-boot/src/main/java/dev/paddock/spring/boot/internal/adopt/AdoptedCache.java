@@ -6,10 +6,18 @@ package dev.paddock.spring.boot.internal.adopt;
 
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Writes;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** The engine's side of one adopted cache. Several names may share an engine. */
 public record AdoptedCache(
-    String name, dev.paddock.Cache<Object, Object> engine, boolean hasMaxWait) {
+    String name, dev.paddock.Cache<Object, Object> engine, AdoptedOptions options) {
+  /** The TTL with which a key is stored if the application asks for the given one. */
+  @Nullable Duration timeToLive(byte[] key, @Nullable Duration requested) {
+    Duration own = options.timeToLive();
+    return coordinator().withJitter(key, own == null ? requested : own);
+  }
+
   Coordinator coordinator() {
     return Coordinator.of(engine);
   }

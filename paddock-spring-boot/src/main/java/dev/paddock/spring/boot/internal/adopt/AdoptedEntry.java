@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.adopt;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.FillTimeoutException;
@@ -29,11 +30,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
-import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.cache.support.SimpleValueWrapper;
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
 import org.springframework.data.redis.util.ByteUtils;
 
-/** A key that a caller did not find in an adopted cache. */
+/** A key that a caller did not find in an adopted cache, or whose value it refreshes early. */
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class AdoptedEntry implements ProtectedEntry {
   private static final Duration REPLY_WAIT = Duration.ofSeconds(2);
@@ -50,6 +51,7 @@ public final class AdoptedEntry implements ProtectedEntry {
   private final @Nullable Cache springCache;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
   private final Consumer<RuntimeException> putErrors;
+  private final @Nullable DueHit due;
 
   private volatile @Nullable AdoptedLoad load;
   private volatile @Nullable Thread callerThread;
@@ -59,11 +61,14 @@ public final class AdoptedEntry implements ProtectedEntry {
       boolean sync,
       @Nullable Cache springCache,
       Function<byte[], Cache.@Nullable ValueWrapper> decoder,
-      Consumer<RuntimeException> putErrors) {
+      Consumer<RuntimeException> putErrors,
+      @Nullable DueHit due) {
+    this.due = due;
     this.read = miss.read();
     this.unreadable = miss.value();
     this.inProcess = miss.isInProcess();
-    this.skipsPut = !miss.allowsPut(sync) || (inProcess && read.needsLeaseToStore());
+    // A refresh stores nothing without its lease, because the value may have been deleted.
+    this.skipsPut = due != null || !miss.allowsPut(sync) || (inProcess && read.needsLeaseToStore());
     this.id = read.id();
     this.background = !sync && read.writer().isBackground();
     this.springCache = springCache;
@@ -92,7 +97,15 @@ public final class AdoptedEntry implements ProtectedEntry {
     return granted == null ? null : granted.grant();
   }
 
+  @Override
+  public Cache.@Nullable ValueWrapper hit() {
+    return due == null ? null : new SimpleValueWrapper(due.value());
+  }
+
   private Claim claim(boolean blocking, Claimant claimant) {
+    if (due != null) {
+      return due.claim(blocking, claimant);
+    }
     if (inProcess) {
       return read.cache().coordinator().claimInProcess(read.key(), blocking, claimant);
     }
@@ -115,6 +128,9 @@ public final class AdoptedEntry implements ProtectedEntry {
       timedOut = thread.outage() != null;
     }
     if (background && !inProcess && WritePause.holdsUp(read, answer) && answer.cancel(false)) {
+      if (due != null) {
+        return due.value();
+      }
       answer = read.cache().coordinator().claimInProcess(read.key(), true, claimant).answer();
       timedOut = read.needsLeaseToStore();
     }
@@ -147,6 +163,10 @@ public final class AdoptedEntry implements ProtectedEntry {
   @Override
   public CompletableFuture<@Nullable Object> retrieve(
       Supplier<CompletableFuture<@Nullable Object>> loader, Claimant claimant) {
+    if (due != null && claimant.holdsConnection()) {
+      // The subscriber is in a reactive transaction.
+      return completedFuture(due.value());
+    }
     Claim claim;
     CallerThread thread = read.writer().route().onCaller();
     try (thread) {
@@ -238,7 +258,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     }
     boolean configured =
         (failure instanceof TooManyLoadsException && configuration().loadLimit() != null)
-            || (failure instanceof FillTimeoutException && read.cache().hasMaxWait())
+            || (failure instanceof FillTimeoutException && read.cache().options().hasMaxWait())
             || (failure instanceof LoadFailedException && !configuration().coolDown().isZero());
     if (configured) {
       return (RuntimeException) failure;
@@ -291,14 +311,8 @@ public final class AdoptedEntry implements ProtectedEntry {
   }
 
   private SerializationPair<Object> serializer() {
-    RedisCache cache =
-        springCache instanceof RedisCache plain
-            ? plain
-            : new CacheGraph(springCache)
-                .all(RedisCache.class)
-                .filter(each -> each.getName().equals(read.cache().name()))
-                .findAny()
-                .orElseThrow();
-    return cache.getCacheConfiguration().getValueSerializationPair();
+    return requireNonNull(CacheExpiry.behind(springCache, read.cache().name()))
+        .getCacheConfiguration()
+        .getValueSerializationPair();
   }
 }

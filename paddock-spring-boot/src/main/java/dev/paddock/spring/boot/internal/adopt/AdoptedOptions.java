@@ -15,8 +15,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties that apply to adopted caches: those about loading and replay, and none about
- * stored values.
+ * The properties that apply to adopted caches. Those that change when a value expires count only if
+ * they are set for the cache itself, so that defaults never affect an application's entries.
  */
 public final class AdoptedOptions {
   public static final Set<String> NAMES =
@@ -34,6 +34,9 @@ public final class AdoptedOptions {
           "max-queued-loads",
           "max-queued-invalidations",
           "return-when-queued");
+
+  public static final Set<String> OWN_NAMES =
+      Set.of("time-to-live", "jitter", "early-refresh", "early-refresh-at");
 
   private static final Duration MAX_LOAD_TIME = Duration.ofSeconds(30);
 
@@ -59,8 +62,28 @@ public final class AdoptedOptions {
     return get(CacheSettings::getMaxWait).isPresent();
   }
 
+  /** The TTL that replaces the application's, or null. */
+  public @Nullable Duration timeToLive() {
+    return own(CacheSettings::getTimeToLive);
+  }
+
+  public boolean refreshesEarly() {
+    Double beta = own(CacheSettings::getEarlyRefresh);
+    Double part = own(CacheSettings::getEarlyRefreshAt);
+    return (beta != null && beta > 0) || (part != null && part < 1);
+  }
+
+  private <T> @Nullable T own(Function<CacheSettings, @Nullable T> setting) {
+    CacheSettings own = properties.getCaches().get(name);
+    return own == null ? null : setting.apply(own);
+  }
+
   void apply(CacheBuilder<Object, Object> builder) {
     CacheOptions.apply(name, properties, builder, NAMES);
+    CacheOptions.applyOwn(name, properties, builder, OWN_NAMES);
+    if (own(CacheSettings::getJitter) == null) {
+      builder.jitter(0);
+    }
     if (!hasMaxWait()) {
       builder.maxWait(get(CacheSettings::getMaxLoadTime).orElse(MAX_LOAD_TIME));
     }

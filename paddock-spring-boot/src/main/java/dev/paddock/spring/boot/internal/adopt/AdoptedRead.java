@@ -6,11 +6,13 @@ package dev.paddock.spring.boot.internal.adopt;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.springframework.transaction.support.TransactionSynchronizationManager.isActualTransactionActive;
 
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
@@ -39,6 +41,16 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     return List.of(writer.store(), ByteBuffer.wrap(writer.engineKey(key)));
   }
 
+  /** Null without early refresh. The engine cannot see the TTL of a custom writer's values. */
+  @Nullable Refreshes refreshes() {
+    return writer.isDirect() ? cache.coordinator().refreshes() : null;
+  }
+
+  /** A refresh that reads its own key must miss, or it would store the old value again. */
+  private boolean isInsideRefresh() {
+    return refreshes() != null && SharedLoad.current() != null && SharedLoad.isRefreshing(id());
+  }
+
   private @Nullable WriterRead observer() {
     OutboxDeliveries.await();
     WriterRead read = WriterRead.current();
@@ -53,6 +65,9 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     byte[] replayed = read == null ? null : read.onRead(key);
     if (replayed != null) {
       return replayed;
+    }
+    if (isInsideRefresh()) {
+      return onReply(read, reply(null, true));
     }
     return onReply(read, guarded(read, false).get(() -> read(() -> (byte[]) invoke(call))));
   }
@@ -152,6 +167,9 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
     if (replayed != null) {
       return completedFuture(replayed);
     }
+    if (isInsideRefresh()) {
+      return CompletableFuture.<byte @Nullable []>completedFuture(onReply(read, reply(null, true)));
+    }
     return guarded(read, false).retrieve(() -> retrieve(read, call));
   }
 
@@ -194,7 +212,10 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
   byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
     WriterRead read = observer();
     WriterRead.Reply miss = read == null ? null : read.takeRejected(key);
-    if (miss == null) {
+    DueHit due = null;
+    if (miss == null && isInsideRefresh()) {
+      miss = reply(null, true);
+    } else if (miss == null) {
       RedisCacheWriter target = writer.target();
       Supplier<byte @Nullable []> command =
           () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
@@ -203,7 +224,13 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
         if (read != null) {
           read.onSynchronized(miss);
         }
-        return miss.value();
+        if (timeToIdle
+            || refreshes() == null
+            || !DueHit.isDue(
+                miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
+          return miss.value();
+        }
+        due = new DueHit(miss, miss.value(), () -> ttl);
       }
     }
     AdoptedEntry entry =
@@ -214,7 +241,8 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
             SimpleValueWrapper::new,
             error -> {
               throw error;
-            });
+            },
+            due);
     SharedLoad load =
         new SharedLoad(
             entry,

@@ -119,7 +119,7 @@ public final class AdoptedStore {
     }
     return byName
         .computeIfAbsent(OTHER, this::open)
-        .map(shared -> new AdoptedCache(name, shared.engine(), shared.hasMaxWait()))
+        .map(shared -> new AdoptedCache(name, shared.engine(), shared.options()))
         .orElse(null);
   }
 
@@ -131,7 +131,7 @@ public final class AdoptedStore {
     try {
       var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
       options.apply(builder);
-      AdoptedCache cache = new AdoptedCache(name, RawValues.build(builder), options.hasMaxWait());
+      AdoptedCache cache = new AdoptedCache(name, RawValues.build(builder), options);
       if (hasPool) {
         cache.coordinator().reservePermits();
       }

@@ -81,9 +81,13 @@ public final class AdoptedWriter implements MethodInterceptor {
 
   /** Whether a writer is adopted, and methods that return futures or publishers are protected. */
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
+    return isDirect(writer) && writer.supportsAsyncRetrieve();
+  }
+
+  static boolean isDirect(RedisCacheWriter writer) {
     AdoptedWriter own = of(writer);
     WriterBinding known = own == null ? null : own.binding;
-    return known != null && known.isDirect() && writer.supportsAsyncRetrieve();
+    return known != null && known.isDirect();
   }
 
   RedisCacheWriter target() {
@@ -124,6 +128,7 @@ public final class AdoptedWriter implements MethodInterceptor {
               && call.getMethod().getReturnType().isPrimitive();
       return skipped ? AdoptedWrites.nothing(call) : call.proceed();
     }
+    CacheExpiry.adjust(cache, key, method, args);
     return switch (method) {
       case "get" ->
           args.length == 5

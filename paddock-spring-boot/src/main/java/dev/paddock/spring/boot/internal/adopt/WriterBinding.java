@@ -69,7 +69,7 @@ public final class WriterBinding {
     AdoptedCache cache = store.cache(configured);
     return cache == null || configured.equals(name)
         ? cache
-        : new AdoptedCache(name, cache.engine(), cache.hasMaxWait());
+        : new AdoptedCache(name, cache.engine(), cache.options());
   }
 
   RedisCacheWriter target() {

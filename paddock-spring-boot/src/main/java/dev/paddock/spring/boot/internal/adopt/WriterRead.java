@@ -137,6 +137,12 @@ public final class WriterRead {
         : null;
   }
 
+  /** Whether the cache that was asked has early refresh. */
+  public boolean mayRefresh() {
+    AdoptedCache cache = asked;
+    return cache != null && cache.coordinator().refreshes() != null;
+  }
+
   public boolean reachedWriter() {
     return reads > 0;
   }

@@ -76,13 +76,13 @@ final class AsyncResults {
     return mono(() -> body);
   }
 
-  Object publisher() {
+  Object publisher(boolean refresh) {
     ReactiveAdapter adapter =
         requireNonNull(
             ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.getReturnType()));
     return adapter.fromPublisher(
         adapter.isMultiValue()
-            ? flux(() -> Flux.from(adapter.toPublisher(source.get())))
+            ? flux(() -> Flux.from(adapter.toPublisher(source.get())), refresh)
             : mono(() -> Mono.from(adapter.toPublisher(source.get()))));
   }
 
@@ -117,9 +117,12 @@ final class AsyncResults {
         });
   }
 
-  /** As in Spring, the caller that runs the method gets each element as it is emitted. */
-  private Flux<Object> flux(Supplier<Flux<Object>> body) {
-    if (detached) {
+  /**
+   * As in Spring, the caller that runs the method gets each element as it is emitted. A refresh
+   * holds them back, because its caller gets the hit if it fails.
+   */
+  private Flux<Object> flux(Supplier<Flux<Object>> body, boolean refresh) {
+    if (detached || refresh) {
       return mono(() -> body.get().collectList()).flatMapIterable(AsyncResults::elements);
     }
     return Flux.create(

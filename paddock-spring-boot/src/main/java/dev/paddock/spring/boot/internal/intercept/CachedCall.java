@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.adopt.AdoptedEntry;
+import dev.paddock.spring.boot.internal.adopt.DueHit;
 import dev.paddock.spring.boot.internal.adopt.WriterRead;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -32,14 +33,18 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.interceptor.CacheOperationInvoker;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ObjectUtils;
 
 /**
  * One call of an annotated method. It records Spring's lookups, and stands in for the method when
- * Spring invokes it after a miss.
+ * Spring invokes it after a miss. A hit that is due for an early refresh is reported to Spring as a
+ * miss.
  */
 public final class CachedCall implements CacheOperationInvoker {
   private record Read(Operation operation, Cache cache, Object key, WriterRead observed) {}
+
+  private record Refresh(Read read, DueHit hit) {}
 
   private final ProtectingCacheInterceptor interceptor;
   private final CacheOperationInvoker invoker;
@@ -54,6 +59,7 @@ public final class CachedCall implements CacheOperationInvoker {
   private @Nullable Caller caller;
   private @Nullable CallerContext context;
   private boolean hasNativeCache;
+  private volatile @Nullable Refresh refresh;
   private volatile boolean takenOver;
   private volatile @Nullable Object observation;
   private volatile @Nullable TooManyLoadsException refusal;
@@ -150,6 +156,9 @@ public final class CachedCall implements CacheOperationInvoker {
     if (!isProtected()) {
       return lookup.get();
     }
+    if (refresh != null) {
+      return null;
+    }
     Operation operation = requireNonNull(current);
     if (Protection.nativeCache(cache) instanceof dev.paddock.Cache<?, ?> engine) {
       addNative(cache, engine, key);
@@ -159,12 +168,46 @@ public final class CachedCall implements CacheOperationInvoker {
           : lookup.get();
     }
     WriterRead observed = new WriterRead();
-    reads.add(new Read(operation, cache, key, observed));
+    Read read = new Read(operation, cache, key, observed);
+    reads.add(read);
     T found = observed.<@Nullable T>during(lookup);
     if (async && observed.reachedWriter()) {
       captureContext();
     }
-    return found;
+    return found != null && observed.mayRefresh() ? unlessDue(read, found, async) : found;
+  }
+
+  @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
+  private <T> @Nullable T unlessDue(Read read, T found, boolean async) {
+    boolean inTransaction = TransactionSynchronizationManager.isActualTransactionActive();
+    return (T)
+        (async
+            ? ((CompletableFuture<?>) found)
+                .<@Nullable Object>thenApply(hit -> isDue(read, hit, inTransaction) ? null : hit)
+            : isDue(read, found, inTransaction) ? null : found);
+  }
+
+  private boolean isDue(Read read, @Nullable Object hit, boolean inTransaction) {
+    if (hit == null) {
+      return false;
+    }
+    Object value = hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit;
+    DueHit due =
+        DueHit.of(read.observed.reply(), method, inTransaction, read.cache, read.key, value);
+    if (due != null) {
+      refresh = new Refresh(read, due);
+    }
+    return due != null;
+  }
+
+  private void addAdopted() {
+    Refresh due = refresh;
+    if (due == null) {
+      reads.forEach(read -> addAdopted(read, null));
+    } else {
+      targets.clear();
+      addAdopted(due.read, due.hit);
+    }
   }
 
   private void addNative(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
@@ -183,7 +226,7 @@ public final class CachedCall implements CacheOperationInvoker {
    * A custom writer's failed lookup has no reply, so Spring proceeds as it does without Paddock,
    * except for a load limit.
    */
-  private void addAdopted(Read read) {
+  private void addAdopted(Read read, @Nullable DueHit due) {
     WriterRead.Reply miss = read.observed.reply();
     if (miss == null) {
       var limited = read.observed.limitedEngine();
@@ -219,7 +262,8 @@ public final class CachedCall implements CacheOperationInvoker {
             error ->
                 interceptor
                     .getErrorHandler()
-                    .handleCachePutError(error, read.cache, read.key, null));
+                    .handleCachePutError(error, read.cache, read.key, null),
+            due);
     if (!read.observed.onClientThread()) {
       entry.preferThisThread();
     }
@@ -236,7 +280,7 @@ public final class CachedCall implements CacheOperationInvoker {
       }
       return invoker.invoke();
     }
-    reads.forEach(this::addAdopted);
+    addAdopted();
     if (!reads.isEmpty() && !hasNativeCache) {
       report();
     }
@@ -262,7 +306,7 @@ public final class CachedCall implements CacheOperationInvoker {
                     subscriber.getOrDefault(SharedLoad.class, parent)));
     return kind == ResultKind.FUTURE
         ? results.future()
-        : kind == ResultKind.SUSPENDING ? results.suspending() : results.publisher();
+        : kind == ResultKind.SUSPENDING ? results.suspending() : results.publisher(refresh != null);
   }
 
   private void report() {
@@ -314,7 +358,7 @@ public final class CachedCall implements CacheOperationInvoker {
   CompletableFuture<@Nullable Object> loadSynchronized(
       Supplier<CompletableFuture<@Nullable Object>> loader) {
     takenOver = true;
-    reads.forEach(this::addAdopted);
+    addAdopted();
     return AsyncResults.withOriginalFailure(
         load(caller(), parent)
             .retrieve(innermost -> loader.get())

@@ -4,12 +4,15 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
+import dev.paddock.spring.boot.internal.adopt.CacheExpiry;
 import dev.paddock.spring.boot.internal.adopt.CacheGraph;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import java.beans.PropertyDescriptor;
@@ -35,6 +38,7 @@ import org.springframework.util.ObjectUtils;
 /** Warns of cache properties that have no effect, or name no cache. */
 final class IdleProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
+  private static final String DEFAULTS = "paddock.defaults";
   private static final Set<String> SWITCHES = Set.of("adopt", "enabled");
 
   private final ConfigurableListableBeanFactory beans;
@@ -49,7 +53,7 @@ final class IdleProperties {
   }
 
   void report(Set<String> annotated, Map<String, Verdict> verdicts) {
-    check("paddock.defaults", properties.getDefaults(), null);
+    check(DEFAULTS, properties.getDefaults(), null);
     Set<String> known = properties.getCaches().isEmpty() ? annotated : knownNames(annotated);
     properties
         .getCaches()
@@ -57,6 +61,7 @@ final class IdleProperties {
             (name, settings) -> {
               if (known.contains(name)) {
                 check("paddock.caches." + name, settings, verdicts.get(name));
+                checkRefresh(name, verdicts.get(name));
               } else {
                 checkUnknown(name, known);
               }
@@ -72,12 +77,43 @@ final class IdleProperties {
       note(
           prefix,
           settings,
-          name -> !SWITCHES.contains(name) && !AdoptedOptions.NAMES.contains(name),
+          name ->
+              !SWITCHES.contains(name)
+                  && !AdoptedOptions.NAMES.contains(name)
+                  && !AdoptedOptions.OWN_NAMES.contains(name),
           "it applies only to Paddock's own cache manager");
+      if (prefix.equals(DEFAULTS)) {
+        note(
+            prefix,
+            settings,
+            AdoptedOptions.OWN_NAMES::contains,
+            "an adopted cache takes it only from paddock.caches.<name>");
+      }
     } else if (Verdict.NATIVE.equals(verdict)) {
       note(prefix, settings, "adopt"::equals, "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
       note(prefix, settings, name -> !SWITCHES.contains(name), verdict.reason());
+    }
+  }
+
+  private void checkRefresh(String name, @Nullable Verdict verdict) {
+    AdoptedOptions options = new AdoptedOptions(name, properties);
+    if (!Verdict.ADOPTED.equals(verdict) || !options.refreshesEarly()) {
+      return;
+    }
+    // With several managers, it is not known here which one a method uses.
+    List<@Nullable String> obstacles = new ArrayList<>();
+    for (CacheManager manager : Beans.existing(beans, CacheManager.class)) {
+      if (!new CacheGraph(manager).writerFields().isEmpty()) {
+        obstacles.add(CacheExpiry.obstacle(manager, name, options));
+      }
+    }
+    if (!obstacles.isEmpty() && !obstacles.contains(null)) {
+      note(
+          "paddock.caches." + name,
+          requireNonNull(properties.getCaches().get(name)),
+          property -> property.startsWith("early-refresh"),
+          requireNonNull(obstacles.get(0)));
     }
   }
 

@@ -171,6 +171,10 @@ final class MethodLoad {
   }
 
   private List<Cache> otherCaches(Operation operation) {
+    if (targets.stream().anyMatch(target -> target.entry.hit() != null)) {
+      // As after any hit, the other caches are left alone.
+      return List.of();
+    }
     List<Cache> others = new ArrayList<>(operation.caches());
     for (Target target : targets) {
       if (target.operation.equals(operation)) {

@@ -12,6 +12,7 @@ import dev.paddock.internal.claim.Grant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
 
 /**
  * One caller's access to one cache key that is loaded once in the fleet. A loader ends with a
@@ -30,6 +31,11 @@ public interface ProtectedEntry {
 
   /** The grant under which the loader runs, if the engine does not run it itself. */
   default @Nullable Grant grant() {
+    return null;
+  }
+
+  /** In an early refresh, the cached value. The caller gets it unless it stores a new one. */
+  default Cache.@Nullable ValueWrapper hit() {
     return null;
   }
 

@@ -90,6 +90,16 @@ public final class SharedLoad {
     return entry.engine().name();
   }
 
+  /** Whether this thread is inside the method of an early refresh of the key. */
+  public static boolean isRefreshing(Object id) {
+    for (SharedLoad load = CURRENT.get(); load != null; load = load.parent) {
+      if (load.running && load.entry.hit() != null && load.entry.id().equals(id)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   public @Nullable Object get(Supplier<@Nullable Object> method) {
     SharedLoad outer = enclosing();
     if (outer != null) {
@@ -106,6 +116,10 @@ public final class SharedLoad {
       try {
         return entry.get(() -> run(method), claimant());
       } catch (RuntimeException e) {
+        if (entry.hit() != null && e.getCause() instanceof InterruptedException) {
+          // The caller gets the hit instead of this exception.
+          Thread.currentThread().interrupt();
+        }
         Cache.ValueWrapper answer = recover(e);
         if (answer != null) {
           return answer.get();
@@ -210,6 +224,13 @@ public final class SharedLoad {
 
   /** Returns or throws the caller's answer, or returns null if it has none yet. */
   private Cache.@Nullable ValueWrapper recover(Throwable thrown) {
+    Cache.ValueWrapper hit = entry.hit();
+    if (hit != null) {
+      if (thrown.getCause() instanceof VirtualMachineError error) {
+        throw error;
+      }
+      return hit;
+    }
     Supplier<@Nullable Object> mine = own;
     if (mine != null) {
       return new SimpleValueWrapper(mine.get());
