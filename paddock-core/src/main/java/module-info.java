@@ -8,6 +8,8 @@ module dev.paddock.core {
   exports dev.paddock.spi;
   exports dev.paddock.internal to
       dev.paddock.redis;
+  exports dev.paddock.internal.aside to
+      dev.paddock.spring.boot;
   exports dev.paddock.internal.claim to
       dev.paddock.redis,
       dev.paddock.spring.boot;

@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.internal.cache.Engine;
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.store.LateStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * instance per application, build each cache once, and {@linkplain #close() close} the instance at
  * shutdown. This class is thread-safe.
  *
+ * @see CacheAside
  * @see LeaseLock
  */
 public final class Paddock implements AutoCloseable {
@@ -78,8 +80,28 @@ public final class Paddock implements AutoCloseable {
    * @throws IllegalArgumentException if the name is malformed
    */
   public <K, V> CacheBuilder<K, V> cache(String name, Codec<V> codec) {
+    return new CacheBuilder<>(checked(name), requireNonNull(codec, "codec"), engine::open);
+  }
+
+  /**
+   * Returns a builder for {@linkplain CacheAside cache-aside} on Redis keys that your application
+   * already uses. Unlike {@link #cache}, it keeps your keys, bytes and TTLs.
+   *
+   * @param <V> the type of the values
+   * @param name labels meters and events, and is not part of any key. It follows the rules for the
+   *     name of a {@linkplain #cache cache}
+   * @param codec must produce the bytes that your other code reads and writes. Its schema version
+   *     is ignored
+   * @throws IllegalArgumentException if the name is malformed
+   */
+  public <V> CacheAsideBuilder<V> cacheAside(String name, Codec<V> codec) {
+    return new CacheAsideBuilder<>(
+        new CacheBuilder<>(checked(name), RawValues.INSTANCE, engine::openAdopted),
+        requireNonNull(codec, "codec"));
+  }
+
+  private static String checked(String name) {
     requireNonNull(name, "name");
-    requireNonNull(codec, "codec");
     if (name.isEmpty()
         || name.length() > 100
         || name.indexOf(':') >= 0
@@ -90,7 +112,7 @@ public final class Paddock implements AutoCloseable {
               + "\"");
     }
     Limits.utf8("the name of a cache", name);
-    return new CacheBuilder<>(name, codec, engine::open);
+    return name;
   }
 
   /**

@@ -307,4 +307,16 @@ public interface FillStore {
   default @Nullable MarkerStore markers() {
     return null;
   }
+
+  /**
+   * Returns a view of this store for {@link dev.paddock.CacheAside}. It shares the connection, and
+   * keeps an application's own bytes at the application's own keys. Only the Redis stores have one.
+   *
+   * @return the same view for every call
+   * @throws UnsupportedOperationException by default
+   */
+  default FillStore adopted() {
+    throw new UnsupportedOperationException(
+        "cache-aside needs one of Paddock's Redis stores, not " + getClass().getName());
+  }
 }

@@ -79,17 +79,27 @@ public final class RedisFillStore implements FillStore {
   private final byte[] channels;
   private final ValueForm form;
   private final @Nullable MarkerStore markers;
-  private final AtomicBoolean closed = new AtomicBoolean();
+  private final AtomicBoolean closed;
+  private final RedisFillStore adopted;
 
   private RedisFillStore(
-      RedisTransport transport, Environment environment, ServerClocks clocks, ValueForm form) {
+      RedisTransport transport,
+      Environment environment,
+      ServerClocks clocks,
+      ValueForm form,
+      AtomicBoolean closed) {
     this.form = form;
+    this.closed = closed;
     this.transport = transport;
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
     this.markers = form == ValueForm.ADOPTED ? null : new RedisMarkerStore(scripts, closed::get);
     this.channels = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
+    this.adopted =
+        form == ValueForm.ADOPTED
+            ? this
+            : new RedisFillStore(transport, environment, clocks, ValueForm.ADOPTED, closed);
   }
 
   /**
@@ -127,12 +137,15 @@ public final class RedisFillStore implements FillStore {
         transport,
         environment,
         options,
-        clocks -> new RedisFillStore(transport, environment, clocks, ValueForm.NATIVE));
+        clocks ->
+            new RedisFillStore(
+                transport, environment, clocks, ValueForm.NATIVE, new AtomicBoolean()));
   }
 
-  /** Hands the connection of this newly opened store to a store of adopted values. */
-  RedisFillStore adopted() {
-    return new RedisFillStore(transport, environment, clocks, ValueForm.ADOPTED);
+  /** Returns the store of {@linkplain AdoptedForm adopted values}. Closing one closes both. */
+  @Override
+  public RedisFillStore adopted() {
+    return adopted;
   }
 
   @Override

@@ -58,6 +58,8 @@ if failed(found) then
   if not wrong_type(found) then
     raise(found)
   end
+  -- A key of another type is somebody else's data.
+  return free('INVALIDATED')
 elseif found then
   local filled_by = adopted_seq(record, redis.sha1hex(found))
   if not filled_by then

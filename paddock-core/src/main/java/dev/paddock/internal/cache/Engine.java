@@ -39,6 +39,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the caches of one Paddock share: the store, the environment, and the flights under way. */
@@ -63,6 +64,7 @@ public final class Engine {
   private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> closed =
       new AtomicReference<>();
   private final AtomicReference<@Nullable Thread> hook = new AtomicReference<>();
+  private volatile @Nullable EngineContext adopted;
 
   /**
    * Makes an engine.
@@ -99,6 +101,30 @@ public final class Engine {
    * @throws PaddockClosedException if the engine is closed
    */
   public <K, V> Cache<K, V> open(CacheConfiguration<K, V> configuration) {
+    return open(context, configuration);
+  }
+
+  /** Builds a cache whose keys and bytes are the application's own, on the same connection. */
+  public <K, V> Cache<K, V> openAdopted(CacheConfiguration<K, V> configuration) {
+    building.lock();
+    try {
+      EngineContext known = adopted;
+      if (known == null) {
+        known = context.on(gateway.store().adopted());
+        adopted = known;
+      }
+      return open(known, configuration);
+    } finally {
+      building.unlock();
+    }
+  }
+
+  private Stream<Gateway> gateways() {
+    return Stream.concat(Stream.ofNullable(adopted), Stream.of(context))
+        .map(EngineContext::gateway);
+  }
+
+  private <K, V> Cache<K, V> open(EngineContext on, CacheConfiguration<K, V> configuration) {
     if (context.isClosed()) {
       throw new PaddockClosedException("closed: can't create the cache " + configuration.name());
     }
@@ -107,7 +133,7 @@ public final class Engine {
     building.lock();
     try {
       LoadLimiter limiter = limiters.limiter(configuration.name(), configuration.loadLimit());
-      cache = new CacheEngine<>(context, gate, limiter, configuration);
+      cache = new CacheEngine<>(on, gate, limiter, configuration);
       space = cache.parts.space();
       if (caches.containsKey(cache.name())) {
         throw new IllegalStateException(
@@ -121,7 +147,7 @@ public final class Engine {
     } finally {
       building.unlock();
     }
-    gateway.probe(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
+    on.gateway().probe(cache.name(), StoreKey.of(space.prefix(), "paddock-probe".getBytes(UTF_8)));
     return cache;
   }
 
@@ -181,8 +207,11 @@ public final class Engine {
     return new PaddockState(
         !context.isClosed(),
         connected,
-        gateway.silentShards(),
-        gateway.sinceFailure(),
+        gateways().mapToInt(Gateway::silentShards).max().orElse(0),
+        gateways()
+            .flatMap(each -> Stream.ofNullable(each.sinceFailure()))
+            .min(Duration::compareTo)
+            .orElse(null),
         all,
         leases,
         overdue,
@@ -305,7 +334,7 @@ public final class Engine {
 
   private void closeStore(CompletableFuture<@Nullable Void> done) {
     try {
-      gateway.close();
+      gateways().forEach(Gateway::close);
       caches.values().forEach(cache -> cache.changes.close());
       env.close();
       done.complete(null);

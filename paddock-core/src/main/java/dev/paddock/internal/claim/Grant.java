@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * and never fail.
  */
 public non-sealed interface Grant extends Claim.Answer {
+  /** A note for {@link #skip}: the result suits no waiter, so each gets a grant of its own. */
+  Object UNSHARED = new Object();
+
   /** What became of a value. */
   enum Fill {
     /** It is stored, or a later load's value is. */

@@ -15,6 +15,7 @@ import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.Serial;
+import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.entry.LocalState;
 import dev.paddock.internal.limit.LoadGate;
@@ -1174,7 +1175,8 @@ public final class Flight<K, V> {
 
   /** Whether the result is for its own caller only, so that all others have to load. */
   private boolean isPrivate(LoadAttempt<K, V> load) {
-    return load.run().isSkipped() && !config.shareUncachedResults();
+    return load.run().isSkipped()
+        && (!config.shareUncachedResults() || Grant.UNSHARED.equals(load.run().value()));
   }
 
   private void deliver(LoadAttempt<K, V> load, Call<K, V> call) {

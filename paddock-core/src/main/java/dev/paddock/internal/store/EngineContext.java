@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -30,14 +31,27 @@ public final class EngineContext {
   private final Gateway gateway;
   private final Events<CacheEvent> events;
   private final Problems problems;
+  private final StoreOptions options;
   private final AtomicInteger pendingCalls = new AtomicInteger();
-  private volatile boolean closed;
+  private final AtomicBoolean closed;
 
   public EngineContext(
       Environment env, FillStore store, StoreOptions options, List<PaddockListener> listeners) {
+    this(env, store, options, Events.ofCaches(listeners), new Problems(env), new AtomicBoolean());
+  }
+
+  private EngineContext(
+      Environment env,
+      FillStore store,
+      StoreOptions options,
+      Events<CacheEvent> events,
+      Problems problems,
+      AtomicBoolean closed) {
     this.env = env;
-    this.events = Events.ofCaches(listeners);
-    this.problems = new Problems(env);
+    this.options = options;
+    this.events = events;
+    this.problems = problems;
+    this.closed = closed;
     Deadlines deadlines = new Deadlines(env, options.commandTimeout().toNanos());
     this.gateway =
         new Gateway(
@@ -50,16 +64,21 @@ public final class EngineContext {
             Limits.millisRoundedUp(options.commandTimeout()));
   }
 
+  /** Returns a context that shares everything with this one but the store. */
+  public EngineContext on(FillStore store) {
+    return new EngineContext(env, store, options, events, problems, closed);
+  }
+
   public Problems problems() {
     return problems;
   }
 
   public boolean isClosed() {
-    return closed;
+    return closed.get();
   }
 
   public void markClosed() {
-    closed = true;
+    closed.set(true);
   }
 
   /** Counts an asynchronous call until it completes. Past the limit, fails it and returns false. */

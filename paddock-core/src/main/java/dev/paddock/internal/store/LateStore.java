@@ -41,8 +41,10 @@ import org.jspecify.annotations.Nullable;
 public final class LateStore implements FillStore {
   private final Opening<FillStore> opening;
   private final Environment env;
+  private final boolean adopted;
 
-  private LateStore(Opening<FillStore> opening, Environment env) {
+  private LateStore(Opening<FillStore> opening, Environment env, boolean adopted) {
+    this.adopted = adopted;
     this.opening = opening;
     this.env = env;
   }
@@ -60,16 +62,26 @@ public final class LateStore implements FillStore {
         new Opening<>(env, () -> factory.open(env, options), FillStore::close);
     opening.nowOrLater("each process loads by itself");
     FillStore store = opening.opened();
-    return store == null ? new LateStore(opening, env) : store;
+    return store == null ? new LateStore(opening, env, false) : store;
+  }
+
+  private @Nullable FillStore opened() {
+    FillStore store = opening.opened();
+    return store != null && adopted ? store.adopted() : store;
+  }
+
+  @Override
+  public FillStore adopted() {
+    return new LateStore(opening, env, true);
   }
 
   /** Whether the store has been opened. */
   public boolean isConnected() {
-    return opening.opened() != null;
+    return opened() != null;
   }
 
   private <T> CompletionStage<T> ask(Function<FillStore, CompletionStage<T>> operation) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null
         ? CompletableFuture.failedFuture(opening.notThere())
         : operation.apply(store);
@@ -82,7 +94,7 @@ public final class LateStore implements FillStore {
 
   @Override
   public List<CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? FillStore.super.readAll(keys) : store.readAll(keys);
   }
 
@@ -147,14 +159,14 @@ public final class LateStore implements FillStore {
 
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     // Who watches asks again when told that nothing will come.
     return store == null ? Deaf.INSTANCE : store.watch(space, listener);
   }
 
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? Deaf.INSTANCE : store.subscribe(key, onHint);
   }
 
@@ -189,38 +201,38 @@ public final class LateStore implements FillStore {
   @Override
   public @Nullable HintSubscription watchPermits(
       StoreKey key, String process, PermitListener listener) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? null : store.watchPermits(key, process, listener);
   }
 
   @Override
   public Object shardOf(StoreKey key) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? this : store.shardOf(key);
   }
 
   @Override
   public long silentNanos(StoreKey key) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? Long.MAX_VALUE : store.silentNanos(key);
   }
 
   @Override
   public long nowMillis(StoreKey key) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? env.wallMillis() : store.nowMillis(key);
   }
 
   /** As old as can be, so that no barrier is missed by what was loaded before it was known. */
   @Override
   public long earliestMillis(StoreKey key) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? 0 : store.earliestMillis(key);
   }
 
   @Override
   public void close() {
-    FillStore store = opening.end();
+    FillStore store = adopted ? null : opening.end();
     if (store != null) {
       store.close();
     }
@@ -228,13 +240,13 @@ public final class LateStore implements FillStore {
 
   @Override
   public CompletionStage<Void> probe(StoreKey key) {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? FillStore.super.probe(key) : store.probe(key);
   }
 
   @Override
   public @Nullable MarkerStore markers() {
-    FillStore store = opening.opened();
+    FillStore store = opened();
     return store == null ? null : store.markers();
   }
 }

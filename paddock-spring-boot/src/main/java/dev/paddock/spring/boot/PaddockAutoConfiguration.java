@@ -19,6 +19,7 @@ import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
 import dev.paddock.spring.boot.internal.adopt.BootManagers;
+import dev.paddock.spring.boot.internal.adopt.TemplateAsides;
 import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
@@ -140,6 +141,12 @@ public final class PaddockAutoConfiguration {
                     listeners.orderedStream().toList(),
                     LoadLimits.hasPool(beans)));
     return new Protection(beans, properties, adoption);
+  }
+
+  @Bean
+  @ConditionalOnMissingBean(CacheAsideFactory.class)
+  TemplateAsides paddockCacheAsideFactory(Protection protection) {
+    return new TemplateAsides(protection.adoption());
   }
 
   @Bean

@@ -47,6 +47,7 @@ final class LayersTest {
           OutboxSettings.class,
           PaddockCacheCustomizer.class,
           ValueCodecs.class,
+          CacheAsideFactory.class,
           Leased.class);
 
   private static String layer(JavaClass type) {

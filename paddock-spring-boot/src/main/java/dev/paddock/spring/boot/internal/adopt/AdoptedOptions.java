@@ -55,7 +55,11 @@ public final class AdoptedOptions {
   }
 
   public boolean isAdopted() {
-    return get(CacheSettings::getAdopt).orElse(true) && get(CacheSettings::getEnabled).orElse(true);
+    return get(CacheSettings::getAdopt).orElse(true) && isEnabled();
+  }
+
+  boolean isEnabled() {
+    return get(CacheSettings::getEnabled).orElse(true);
   }
 
   boolean hasMaxWait() {

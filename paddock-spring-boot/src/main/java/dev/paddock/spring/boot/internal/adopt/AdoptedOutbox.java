@@ -65,6 +65,11 @@ public final class AdoptedOutbox {
     }
   }
 
+  /** False if only cache-asides use the store. */
+  public boolean hasWriters() {
+    return standardWriter != null || hasCustomWriters();
+  }
+
   public boolean hasCustomWriters() {
     return !customWriters.isEmpty();
   }

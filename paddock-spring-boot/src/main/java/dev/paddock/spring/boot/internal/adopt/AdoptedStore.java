@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +43,10 @@ public final class AdoptedStore {
   private final FactoryRoute route;
   private final PaddockProperties properties;
   private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
+  private final Map<String, Optional<AdoptedCache>> asides = new ConcurrentHashMap<>();
+  private final Map<String, Optional<AdoptedCache>> engines = new ConcurrentHashMap<>();
   private final Paddock paddock;
+  private final boolean standard;
   private final boolean cluster;
   private final boolean hasPool;
   private final AdoptedOutbox outbox = new AdoptedOutbox(this);
@@ -56,6 +61,7 @@ public final class AdoptedStore {
     this.hasPool = hasPool;
     this.route = route;
     this.cluster = FactoryStores.mayBeCluster(route.factory());
+    this.standard = FactoryStores.isStandard(route.factory());
     this.properties = properties;
     this.paddock =
         builder
@@ -97,37 +103,54 @@ public final class AdoptedStore {
     return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
 
+  /** Whether every thread reaches the same database. */
+  boolean isStandard() {
+    return standard;
+  }
+
   Duration commandTimeout() {
     return Objects.requireNonNullElse(properties.getCommandTimeout(), DEFAULT_COMMAND_TIMEOUT);
   }
 
   public Stream<AdoptedCache> caches() {
-    return byName.values().stream().flatMap(Optional::stream);
+    return engines.values().stream().flatMap(Optional::stream);
   }
 
   /** Returns a cache, or null if it is to work as it does without Paddock. */
   @Nullable AdoptedCache cache(String name) {
+    return find(name, byName, AdoptedOptions::isAdopted);
+  }
+
+  /** As {@link #cache}. A cache-aside was asked for in code, so {@code adopt} does not apply. */
+  @Nullable AdoptedCache aside(String name) {
+    return find(name, asides, AdoptedOptions::isEnabled);
+  }
+
+  private @Nullable AdoptedCache find(
+      String name, Map<String, Optional<AdoptedCache>> opened, Predicate<AdoptedOptions> wanted) {
     if (closed) {
       return null;
     }
-    Optional<AdoptedCache> known = byName.get(name);
+    Optional<AdoptedCache> known = opened.get(name);
     if (known != null) {
       return known.orElse(null);
     }
-    if (byName.size() < MAX_NAMES || properties.getCaches().containsKey(name)) {
-      return byName.computeIfAbsent(name, this::open).orElse(null);
+    Function<String, Optional<AdoptedCache>> open =
+        each ->
+            wanted.test(new AdoptedOptions(each, properties))
+                ? engines.computeIfAbsent(each, this::open)
+                : Optional.empty();
+    if (opened.size() < MAX_NAMES || properties.getCaches().containsKey(name)) {
+      return opened.computeIfAbsent(name, open).orElse(null);
     }
-    return byName
-        .computeIfAbsent(OTHER, this::open)
+    return opened
+        .computeIfAbsent(OTHER, open)
         .map(shared -> new AdoptedCache(name, shared.engine(), shared.options()))
         .orElse(null);
   }
 
   private Optional<AdoptedCache> open(String name) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
-    if (!options.isAdopted()) {
-      return Optional.empty();
-    }
     try {
       var builder = paddock.cache(CacheOptions.engineName(name), RawValues.INSTANCE);
       options.apply(builder);

@@ -193,6 +193,27 @@ public final class Adoption implements AutoCloseable {
     return store;
   }
 
+  /** Returns the engine for a cache-aside, or null while it has to work without one. */
+  @Nullable AdoptedStore storeOf(RedisConnectionFactory factory) {
+    AdoptedStore known = stores.get(factory);
+    if (known != null || closed || FactoryStores.isStopped(factory)) {
+      return known;
+    }
+    lock.lock();
+    try {
+      closeStoppedStores();
+      if (stores.size() < MAX_FACTORIES || stores.containsKey(factory)) {
+        return closed ? null : store(factory, false);
+      }
+      if (refusals.put(TemplateAsides.class, "too many factories") == null) {
+        log.warn("Too many connection factories: further cache-asides have no protection.");
+      }
+      return null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Returns why a writer could not be adopted, or null. */
   public @Nullable String refusal(RedisCacheWriter writer) {
     return refusals.get(unwrapped(writer).getClass());

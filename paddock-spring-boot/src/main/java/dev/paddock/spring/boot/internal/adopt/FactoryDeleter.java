@@ -8,9 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
-import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -21,19 +19,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ReactiveKeyCommands;
 import org.springframework.data.redis.connection.RedisKeyCommands;
-import org.springframework.data.redis.connection.ReturnType;
 import org.springframework.data.redis.core.ScanOptions;
 import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Deletes the keys of one cache, on the route that its writer's own commands take. */
-class FactoryDeleter extends RedisDeleter {
+class FactoryDeleter extends KeyDeleter {
   private static final int BATCH = 1_000;
 
   final WriterBinding writer;
   final String name;
-  private final FactoryRoute route;
   private final IntConsumer cleared;
 
   /**
@@ -46,37 +42,10 @@ class FactoryDeleter extends RedisDeleter {
   }
 
   FactoryDeleter(WriterBinding writer, FactoryRoute route, String name, IntConsumer cleared) {
-    this.route = route;
+    super(route);
     this.writer = writer;
     this.name = name;
     this.cleared = cleared;
-  }
-
-  @Override
-  protected boolean isOutage(Throwable failure) {
-    return FactoryRoute.isOutage(failure);
-  }
-
-  @Override
-  protected CompletionStage<?> del(byte[] key) {
-    return route.<@Nullable Long>send(
-        null,
-        connection -> connection.keyCommands().del(key),
-        () -> connection -> connection.keyCommands().unlink(ByteBuffer.wrap(key)));
-  }
-
-  @Override
-  protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
-    byte[][] all = FactoryTransport.concat(new byte[][] {key}, args);
-    return route.<@Nullable Object>send(
-        null,
-        connection -> connection.scriptingCommands().eval(script, ReturnType.VALUE, 1, all),
-        () ->
-            connection ->
-                connection
-                    .scriptingCommands()
-                    .eval(ByteBuffer.wrap(script), ReturnType.VALUE, 1, FactoryTransport.wrap(all))
-                    .singleOrEmpty());
   }
 
   @Override

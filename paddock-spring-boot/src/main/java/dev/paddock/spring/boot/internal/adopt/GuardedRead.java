@@ -18,14 +18,28 @@ import org.jspecify.annotations.Nullable;
  * factory may reach another server for each caller, so its reads are always sent.
  */
 final class GuardedRead {
-  private final AdoptedRead read;
   private final @Nullable Circuit circuit;
   private final Runnable onFailure;
+  private final Supplier<CompletableFuture<?>> readAgain;
+  private final Supplier<CompletableFuture<?>> retrieveAgain;
   private final long startNanos = System.nanoTime();
 
   GuardedRead(AdoptedRead read, Runnable onFailure) {
-    this.read = read;
-    this.circuit = read.circuit();
+    this(
+        read.circuit(),
+        onFailure,
+        () -> completedFuture(read.readAgain() != null),
+        read::retrieveAgain);
+  }
+
+  GuardedRead(
+      @Nullable Circuit circuit,
+      Runnable onFailure,
+      Supplier<CompletableFuture<?>> readAgain,
+      Supplier<CompletableFuture<?>> retrieveAgain) {
+    this.circuit = circuit;
+    this.readAgain = readAgain;
+    this.retrieveAgain = retrieveAgain;
     this.onFailure = onFailure;
   }
 
@@ -39,7 +53,7 @@ final class GuardedRead {
       onAnswer();
       return reply;
     } catch (RuntimeException e) {
-      onFailure(e, () -> completedFuture(read.readAgain() != null));
+      onFailure(e, readAgain);
       throw e;
     }
   }
@@ -53,7 +67,7 @@ final class GuardedRead {
     try {
       reply = command.get();
     } catch (RuntimeException e) {
-      onFailure(e, read::retrieveAgain);
+      onFailure(e, retrieveAgain);
       throw e;
     }
     return reply.whenComplete(
@@ -61,7 +75,7 @@ final class GuardedRead {
           if (failure == null) {
             onAnswer();
           } else {
-            onFailure(Workers.unwrap(failure), read::retrieveAgain);
+            onFailure(Workers.unwrap(failure), retrieveAgain);
           }
         });
   }

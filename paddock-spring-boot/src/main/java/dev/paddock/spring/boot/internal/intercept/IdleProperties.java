@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
 import dev.paddock.spring.boot.internal.adopt.CacheExpiry;
 import dev.paddock.spring.boot.internal.adopt.CacheGraph;
+import dev.paddock.spring.boot.internal.adopt.TemplateAsides;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import java.beans.PropertyDescriptor;
 import java.util.ArrayList;
@@ -44,12 +45,14 @@ final class IdleProperties {
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final boolean hasOwnManager;
+  private final List<String> asides = new ArrayList<>();
   private final List<String> findings = new ArrayList<>();
 
   IdleProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
     this.properties = properties;
     this.hasOwnManager = !Beans.existing(beans, CacheMethods.class).isEmpty();
+    Beans.existing(beans, TemplateAsides.class).forEach(each -> asides.addAll(each.names()));
   }
 
   void report(Set<String> annotated, Map<String, Verdict> verdicts) {
@@ -161,6 +164,7 @@ final class IdleProperties {
 
   private Set<String> knownNames(Set<String> annotated) {
     Set<String> known = new TreeSet<>(annotated);
+    known.addAll(asides);
     Binder.get(beans.getBean("environment", Environment.class))
         .bind("spring.cache.cache-names", Bindable.listOf(String.class))
         .ifBound(known::addAll);

@@ -83,7 +83,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
       beans.getBeansOfType(Paddock.class);
     }
     if (protectsAll()
-        && adoption.stores().isEmpty()
+        && adoption.stores().stream().noneMatch(store -> store.outbox().hasWriters())
         && !Beans.existing(beans, CacheMethods.class).isEmpty()) {
       aspects.stream()
           .filter(

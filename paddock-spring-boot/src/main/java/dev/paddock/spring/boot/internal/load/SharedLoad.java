@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.LoadLimit;
+import dev.paddock.internal.aside.RunningLoad;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.Workers;
@@ -104,6 +105,9 @@ public final class SharedLoad {
     SharedLoad outer = enclosing();
     if (outer != null) {
       return offer(outer, method.get());
+    }
+    if (RunningLoad.exists(entry.id())) {
+      return method.get();
     }
     if (entry.isHeldByThisThread()) {
       Object value = getUncached(method);
@@ -284,8 +288,17 @@ public final class SharedLoad {
   }
 
   private @Nullable SharedLoad enclosing() {
-    for (SharedLoad outer = parent; outer != null; outer = outer.parent) {
-      if (outer.running && outer.entry.id().equals(entry.id())) {
+    return loadOf(entry.id(), parent);
+  }
+
+  /** Whether this thread is inside the method that loads a key. */
+  public static boolean isLoading(Object id) {
+    return loadOf(id, CURRENT.get()) != null;
+  }
+
+  private static @Nullable SharedLoad loadOf(Object id, @Nullable SharedLoad innermost) {
+    for (SharedLoad outer = innermost; outer != null; outer = outer.parent) {
+      if (outer.running && outer.entry.id().equals(id)) {
         return outer;
       }
     }

@@ -1,0 +1,103 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces hand-written "get, if null load, set" on your own Redis keys, and adds stampede
+ * protection.
+ *
+ * <pre>{@code
+ * User user = aside.get("user:" + id, Duration.ofMinutes(10), () -> users.find(id));
+ * aside.delete("user:" + id); // Also stops a load in progress from storing.
+ * }</pre>
+ *
+ * <p>Redis holds exactly your key, your serialized value and your TTL, so code without Paddock can
+ * go on sharing the values. A {@link Cache}, in contrast, stores values in Paddock's own format.
+ *
+ * <p>Create an instance with {@link Paddock#cacheAside}, or in Spring with the {@code
+ * CacheAsideFactory} bean. Instances are thread-safe, and their methods block.
+ *
+ * <p>Only Paddock and test doubles should implement this interface.
+ *
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
+ */
+public interface CacheAside<K, V> {
+
+  /**
+   * Returns the stored value. If there is none, one caller in all processes runs its loader and
+   * stores the result, while the others wait for it.
+   *
+   * <p>The loader runs on the calling thread, and each caller gets its own copy of the value. A
+   * null result or an exception goes only to the caller whose loader produced it. Nothing is stored
+   * then, and the waiting callers run their own loaders.
+   *
+   * <p>If Redis is down or slow, the call still succeeds, but each process loads keys
+   * independently. If the stored value cannot be deserialized, the call throws the serializer's
+   * exception and leaves the value alone.
+   *
+   * @param <T> the type of this key's value. As in a cast, a stored value of another type causes a
+   *     {@link ClassCastException}
+   * @param <E> the checked exception of the loader, if it has one
+   * @param timeToLive the TTL of a loaded value; at least 1 ms
+   * @return the value, or null if the loader returned null
+   * @throws E if the loader throws it; no exception of the loader is wrapped
+   * @throws IllegalStateException if the key holds another Redis type, such as a hash. The key is
+   *     left untouched
+   * @throws FillTimeoutException if {@code maxWait} is set and has passed
+   * @throws TooManyLoadsException if a load limit is set and has no permit in time
+   */
+  <T extends V, E extends Exception> @Nullable T get(
+      K key, Duration timeToLive, ValueLoader<T, E> loader) throws E;
+
+  /**
+   * Like {@link #get(Object, Duration, ValueLoader)}, but a loaded value never expires.
+   *
+   * @param <T> the type of this key's value
+   * @param <E> the checked exception of the loader, if it has one
+   * @throws E if the loader throws it
+   */
+  <T extends V, E extends Exception> @Nullable T get(K key, ValueLoader<T, E> loader) throws E;
+
+  /**
+   * Stores a value as {@code SET} does, and stops loads in progress from overwriting it.
+   *
+   * <p>If Redis fails, this method throws, and Paddock removes the old value once Redis is back.
+   *
+   * @param timeToLive at least 1 ms
+   */
+  void put(K key, V value, Duration timeToLive);
+
+  /** Like {@link #put(Object, Object, Duration)}, but the value never expires. */
+  void put(K key, V value);
+
+  /**
+   * Deletes a key as {@code DEL} does, and stops loads in progress from storing their results. A
+   * plain {@code DEL} cannot stop them.
+   *
+   * <p>If Redis fails, this method throws, and Paddock deletes the key once Redis is back. The
+   * exception is a {@link StoreException}, or in Spring that of the template.
+   */
+  void delete(K key);
+
+  /**
+   * Loads a value from its source, such as a database.
+   *
+   * @param <T> the type of the value
+   * @param <E> the checked exception that it may throw
+   */
+  @FunctionalInterface
+  interface ValueLoader<T, E extends Exception> {
+    /**
+     * Returns the value, or null if there is none.
+     *
+     * @throws E if the source fails
+     */
+    @Nullable T load() throws E;
+  }
+}

@@ -1,0 +1,86 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock;
+
+import dev.paddock.internal.cache.StoreAside;
+import dev.paddock.internal.claim.RawValues;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Configures a {@link CacheAside} in plain Java. Every option has a default.
+ *
+ * <pre>{@code
+ * CacheAside<String, String> names =
+ *     paddock.cacheAside("names", Codecs.string()).loadLimit("database", 20).build();
+ * }</pre>
+ *
+ * <p>Each option can be set once. A builder is not thread-safe.
+ *
+ * @param <V> the type of the values
+ */
+public final class CacheAsideBuilder<V> {
+  private final CacheBuilder<Object, Object> cache;
+  private final Codec<V> codec;
+  private Duration maxLoadTime = Duration.ofSeconds(30);
+  private @Nullable Duration maxWait;
+
+  CacheAsideBuilder(CacheBuilder<Object, Object> cache, Codec<V> codec) {
+    this.cache = cache.adaptiveWaiting(true).coolDown(Duration.ZERO);
+    this.codec = codec;
+  }
+
+  /**
+   * Sets how long a caller waits for another caller's load before it fails with a {@link
+   * FillTimeoutException}. By default, a caller that has waited too long runs its own loader.
+   *
+   * @see CacheBuilder#maxWait
+   */
+  public CacheAsideBuilder<V> maxWait(Duration duration) {
+    cache.maxWait(duration);
+    maxWait = duration;
+    return this;
+  }
+
+  /**
+   * Sets how long a load may take before other callers stop waiting for it.
+   *
+   * @param duration 30 seconds by default
+   * @see CacheBuilder#maxLoadTime
+   */
+  public CacheAsideBuilder<V> maxLoadTime(Duration duration) {
+    cache.maxLoadTime(duration);
+    maxLoadTime = duration;
+    return this;
+  }
+
+  /**
+   * Limits the number of concurrent loads across all processes. There is no limit by default.
+   *
+   * @see CacheBuilder#loadLimit(String, int)
+   */
+  public CacheAsideBuilder<V> loadLimit(String name, int permits) {
+    return loadLimit(new LoadLimit(name, permits));
+  }
+
+  /** Like {@link #loadLimit(String, int)}, for a limit that several caches share. */
+  public CacheAsideBuilder<V> loadLimit(LoadLimit limit) {
+    cache.loadLimit(limit);
+    return this;
+  }
+
+  /**
+   * Builds the cache-aside. Its keys are the full Redis keys, encoded as UTF-8.
+   *
+   * @throws IllegalStateException if the name is taken, or if options exclude each other
+   * @throws PaddockClosedException if the {@link Paddock} is closed
+   */
+  public CacheAside<String, V> build() {
+    if (maxWait == null) {
+      cache.maxWait(maxLoadTime);
+    }
+    return StoreAside.of(RawValues.build(cache), codec, maxWait != null);
+  }
+}

@@ -1,0 +1,69 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.aside;
+
+import dev.paddock.Cache;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.Writes.Change;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** One put or delete: the application's own command, within the engine's order of writes. */
+record AsideWrite<V>(AsideKey<V> key) {
+  void put(V value, @Nullable Duration timeToLive) {
+    change(value, () -> key.write(value, timeToLive));
+  }
+
+  void delete() {
+    change(null, key::delete);
+  }
+
+  private void change(@Nullable V value, Runnable command) {
+    Cache<?, ?> engine = key.engine();
+    if (engine == null) {
+      command.run();
+      return;
+    }
+    Writes writes = Coordinator.of(engine).writes();
+    Runnable fence = () -> writes.fence(change(null)).settled().join();
+    RunningLoad.onChange(key.id());
+    key.onChange(fence);
+    if (!key.isDirect() || key.holdsConnection()) {
+      // No replay: it might reach another tenant's key, or one whose change was rolled back.
+      fence.run();
+      command.run();
+      return;
+    }
+    Writes.Write write = writes.begin(change(value == null ? null : key.encode(value)));
+    try {
+      await(key.send(write::revoke, CompletableFuture::isDone));
+      await(write.turn());
+      command.run();
+    } catch (RuntimeException | Error e) {
+      if (write.failed(e) && engine.configuration().returnWhenQueued()) {
+        return;
+      }
+      throw e;
+    }
+    write.succeeded();
+  }
+
+  private Change change(byte @Nullable [] value) {
+    return new Change(KeyRange.key(key.engineKey()), value, key.deleter(), List.of());
+  }
+
+  private static void await(CompletableFuture<?> step) {
+    try {
+      step.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+}

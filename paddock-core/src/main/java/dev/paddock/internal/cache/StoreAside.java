@@ -1,0 +1,235 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.cache;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheAside;
+import dev.paddock.Codec;
+import dev.paddock.PaddockClosedException;
+import dev.paddock.StoreException;
+import dev.paddock.internal.Limits;
+import dev.paddock.internal.aside.AsideFront;
+import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.internal.store.Gateway;
+import dev.paddock.spi.PutOutcome;
+import dev.paddock.spi.ReadReply;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Cache-aside in plain Java: the application's commands go through the engine's own store. */
+public final class StoreAside<V> implements Deleter {
+  private final CacheEngine<?, ?> cache;
+  private final EngineContext engine;
+  private final Gateway gateway;
+  private final Codec<V> codec;
+  private final boolean hasMaxWait;
+
+  private StoreAside(CacheEngine<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
+    this.cache = cache;
+    this.engine = cache.parts.engine();
+    this.gateway = engine.gateway();
+    this.codec = codec;
+    this.hasMaxWait = hasMaxWait;
+  }
+
+  /** Puts a front on a cache that {@link Engine#openAdopted} has built. */
+  public static <V> CacheAside<String, V> of(
+      Cache<?, ?> cache, Codec<V> codec, boolean hasMaxWait) {
+    StoreAside<V> aside = new StoreAside<>((CacheEngine<?, ?>) cache, codec, hasMaxWait);
+    return new AsideFront<>(aside::key);
+  }
+
+  private AsideKey<V> key(String key) {
+    if (engine.isClosed()) {
+      throw new PaddockClosedException("closed: can't use the cache " + cache.name());
+    }
+    return new Key(Limits.utf8("the key", key));
+  }
+
+  private StoreKey storeKey(byte[] key) {
+    return StoreKey.of(cache.parts.space().prefix(), key);
+  }
+
+  private <T> CompletableFuture<@Nullable T> ask(
+      String operation, StoreKey key, Supplier<CompletionStage<T>> command) {
+    CompletableFuture<@Nullable T> result = new CompletableFuture<>();
+    gateway.ask(
+        cache.name(),
+        operation,
+        key,
+        command,
+        (reply, error) -> {
+          if (error == null) {
+            result.complete(reply);
+          } else {
+            result.completeExceptionally(error);
+          }
+        },
+        null);
+    return result;
+  }
+
+  /** The gateway's deadline bounds the wait. */
+  private static <T> @Nullable T await(CompletableFuture<@Nullable T> reply) {
+    try {
+      return reply.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof StoreException cause ? cause : e;
+    }
+  }
+
+  @Override
+  public boolean isDirect() {
+    return true;
+  }
+
+  /** The store's own put and invalidation revoke the lease in the same command. */
+  @Override
+  public CompletionStage<?> revoke(byte[] key, @Nullable String owner, @Nullable String replaces) {
+    return completedFuture(true);
+  }
+
+  /** The replay of a put that did arrive deletes its value too, which costs one load. */
+  @Override
+  public CompletableFuture<@Nullable Void> delete(byte[] key, @Nullable String keep) {
+    StoreKey storeKey = storeKey(key);
+    return ask("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
+  }
+
+  @Override
+  public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
+    throw new UnsupportedOperationException("cache-aside never clears");
+  }
+
+  @Override
+  public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
+    throw new UnsupportedOperationException("cache-aside never clears");
+  }
+
+  @Override
+  public @Nullable Scope scopeOf(KeyRange range) {
+    return null;
+  }
+
+  private final class Key implements AsideKey<V> {
+    private final byte[] bytes;
+    private final StoreKey storeKey;
+    private final long startNanos = engine.env().nanoTime();
+
+    Key(byte[] bytes) {
+      this.bytes = bytes;
+      this.storeKey = storeKey(bytes);
+    }
+
+    @Override
+    public @Nullable Cache<?, ?> engine() {
+      return cache.isEnabled() ? cache : null;
+    }
+
+    @Override
+    public boolean hasMaxWait() {
+      return hasMaxWait;
+    }
+
+    @Override
+    public Object id() {
+      return List.of(engine, ByteBuffer.wrap(bytes));
+    }
+
+    @Override
+    public byte[] engineKey() {
+      return bytes;
+    }
+
+    @Override
+    public byte[] encode(V value) {
+      return codec.encode(value);
+    }
+
+    @Override
+    public V decode(byte[] value) {
+      return codec.decode(value);
+    }
+
+    @Override
+    public @Nullable V read() {
+      return readBytes() instanceof ReadReply.Found found
+          ? decode(RawValues.bytes(found.entry().payload()))
+          : null;
+    }
+
+    private @Nullable ReadReply readBytes() {
+      ReadReply reply = await(ask("GET", storeKey, () -> gateway.store().readHere(storeKey)));
+      if (reply instanceof ReadReply.Unreadable) {
+        throw AsideKey.wrongType(StoreKey.of(bytes), null);
+      }
+      return reply;
+    }
+
+    @Override
+    public void checkType() {
+      var unused = readBytes();
+    }
+
+    @Override
+    public void write(V value, @Nullable Duration timeToLive) {
+      byte[] payload = RawValues.payload(encode(value), timeToLive);
+      StoredEntry entry =
+          new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
+      // The TTL that counts is in the payload.
+      PutOutcome outcome =
+          await(
+              ask(
+                  "PUT",
+                  storeKey,
+                  () -> gateway.store().put(storeKey, entry, 1, gateway.timeoutMillis())));
+      if (outcome != PutOutcome.STORED) {
+        String reason = outcome == PutOutcome.REFUSED ? "is out of memory" : "was too slow";
+        throw new StoreException(
+            "PUT of " + storeKey + " failed: the store " + reason, null, false);
+      }
+    }
+
+    @Override
+    public void delete() {
+      await(StoreAside.this.delete(bytes, null));
+    }
+
+    @Override
+    public Deleter deleter() {
+      return StoreAside.this;
+    }
+
+    @Override
+    public <T extends @Nullable Object> T guarded(Supplier<T> read) {
+      try {
+        return read.get();
+      } catch (StoreException e) {
+        throw new Unavailable();
+      }
+    }
+
+    @Override
+    public Claimant claimant() {
+      return new Claimant(null, false, engine.env().nanoTime() - startNanos, false);
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import dev.paddock.CacheAside;
+import org.springframework.data.redis.core.RedisTemplate;
+
+/**
+ * Creates a {@link CacheAside} on a {@code RedisTemplate}. Inject this bean where you cache by
+ * hand.
+ *
+ * <pre>{@code
+ * UserService(CacheAsideFactory asides, RedisTemplate<String, Object> redis) {
+ *   this.aside = asides.create("users", redis);
+ * }
+ * }</pre>
+ *
+ * <p>It needs neither {@code @EnableCaching} nor a cache manager. With {@code
+ * paddock.enabled=false}, a cache-aside sends only the template's plain commands.
+ */
+public interface CacheAsideFactory {
+  /**
+   * Returns a cache-aside that uses the template's serializers and connection factory.
+   *
+   * @param <K> the type of the keys
+   * @param <V> the type of the values
+   * @param name labels its meters and selects its {@code paddock.caches.<name>} properties. It is
+   *     not part of any key, and several instances may share it
+   * @throws IllegalArgumentException if the name is empty or has control characters
+   */
+  <K, V> CacheAside<K, V> create(String name, RedisTemplate<K, V> template);
+}

@@ -1,0 +1,533 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import static dev.paddock.spring.boot.Instance.TRANSACTION;
+import static dev.paddock.spring.boot.Instance.awaitWaiters;
+import static dev.paddock.spring.boot.Instance.eventually;
+import static dev.paddock.spring.boot.Library.later;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.paddock.CacheAside;
+import dev.paddock.micrometer.PaddockMetrics;
+import dev.paddock.spring.boot.internal.adopt.PlainAsideAutoConfiguration;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.testkit.RedisClusterProcess;
+import dev.paddock.testkit.RedisCommands;
+import dev.paddock.testkit.RedisServerProcess;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.core.RedisOperations;
+import org.springframework.data.redis.core.RedisTemplate;
+import org.springframework.data.redis.core.SessionCallback;
+import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.data.redis.serializer.RedisSerializer;
+import org.springframework.data.redis.serializer.SerializationException;
+
+/** Cache-aside on a {@code RedisTemplate}, compared with "get, if null load, set". */
+@Tag("ci")
+@Tag("any-jdk")
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class CacheAsideIT {
+  private static final Duration TTL = Duration.ofMinutes(10);
+  private static final SimpleMeterRegistry METERS = new SimpleMeterRegistry();
+  private static RedisServerProcess server;
+  private static RedisCommands redis;
+  private static Instance lettuce;
+  private static Instance jedis;
+
+  @BeforeAll
+  static void start() {
+    server = RedisServerProcess.start();
+    redis = server.console();
+    lettuce =
+        new Instance(
+            server.port(),
+            context -> context.registerBean(PaddockMetrics.class, () -> PaddockMetrics.of(METERS)),
+            Instance.ADOPTED);
+    jedis = new Instance(server.port(), Instance.ADOPTED, "spring.data.redis.client-type=jedis");
+  }
+
+  @AfterAll
+  static void stop() {
+    lettuce.close();
+    jedis.close();
+    server.close();
+  }
+
+  @BeforeEach
+  void empty() {
+    redis.command("FLUSHALL");
+  }
+
+  private static Instance app(String client) {
+    return client.equals("jedis") ? jedis : lettuce;
+  }
+
+  private static <T extends RedisTemplate<?, ?>> T on(Instance app, T template) {
+    template.setConnectionFactory(app.context.getBean(RedisConnectionFactory.class));
+    template.afterPropertiesSet();
+    return template;
+  }
+
+  private static <K, V> CacheAside<K, V> aside(Instance app, RedisTemplate<K, V> template) {
+    return app.context.getBean(CacheAsideFactory.class).create("users", template);
+  }
+
+  private static CacheAside<String, String> strings(Instance app) {
+    return aside(app, on(app, new StringRedisTemplate()));
+  }
+
+  private static @Nullable String stored(String key) {
+    return redis.command("GET", key) instanceof byte[] value ? new String(value, UTF_8) : null;
+  }
+
+  private static <K, V> @Nullable V byHand(RedisTemplate<K, V> template, K key, Supplier<V> load) {
+    V value = template.opsForValue().get(key);
+    if (value == null) {
+      value = load.get();
+      template.opsForValue().set(key, value, TTL);
+    }
+    return value;
+  }
+
+  private static String elsewhere(Runnable change) {
+    CompletableFuture<Boolean> done =
+        later(
+            () -> {
+              change.run();
+              return true;
+            });
+    done.join();
+    return "old";
+  }
+
+  /** The only key and its value. */
+  private static List<Object> contents() {
+    List<?> keys = (List<?>) redis.command("KEYS", "*");
+    assertThat(keys).hasSize(1);
+    byte[] key = (byte[]) keys.get(0);
+    assertThat((Long) redis.command("PTTL", key)).isBetween(570_000L, 600_000L);
+    return List.of(key, redis.command("GET", key));
+  }
+
+  private static <K, V> void assertSameAsByHand(
+      Instance app, RedisTemplate<K, V> template, K key, V value, V other) {
+    CacheAside<K, V> aside = aside(app, on(app, template));
+    byHand(template, key, () -> value);
+    List<Object> expected = contents();
+    assertThat(aside.get(key, TTL, () -> other)).isEqualTo(value);
+
+    aside.delete(key);
+    assertThat(redis.command("DBSIZE")).isEqualTo(0L);
+    assertThat(aside.get(key, TTL, () -> value)).isSameAs(value);
+    assertThat(contents()).containsExactlyElementsOf(expected);
+    assertThat(byHand(template, key, () -> other)).isEqualTo(value);
+
+    aside.put(key, other);
+    aside.put(key, value, TTL);
+    assertThat(contents()).containsExactlyElementsOf(expected);
+    aside.delete(key);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void keyBytesAndTtl_areTheTemplates(String client) {
+    Instance app = app(client);
+    RedisTemplate<byte[], byte[]> raw = new RedisTemplate<>();
+    raw.setEnableDefaultSerializer(false);
+    RedisTemplate<String, Object> json = new RedisTemplate<>();
+    json.setKeySerializer(RedisSerializer.string());
+    json.setValueSerializer(RedisSerializer.json());
+
+    assertSameAsByHand(app, new StringRedisTemplate(), "user:ü", "", "other");
+    assertSameAsByHand(app, new RedisTemplate<Object, Object>(), 7L, List.of(1, 2), "other");
+    assertSameAsByHand(app, raw, new byte[] {0, -1, '{'}, new byte[] {-2, 0}, new byte[] {1});
+    assertSameAsByHand(app, json, "user:1", new ArrayList<>(List.of("a")), "other");
+  }
+
+  @Test
+  void herd_loadsOnce_sharesNoInstance_andIsMetered() {
+    HeldQuery query = new HeldQuery(() -> "Ada");
+    List<CompletableFuture<Object>> calls = new ArrayList<>();
+    for (Instance app : List.of(lettuce, lettuce, lettuce, jedis, jedis)) {
+      CacheAside<Object, Object> aside =
+          app.context
+              .getBean(CacheAsideFactory.class)
+              .create("herd", on(app, new RedisTemplate<Object, Object>()));
+      calls.add(later(() -> aside.get("k", TTL, () -> new ArrayList<>(List.of(query.get())))));
+    }
+    awaitWaiters(4, lettuce, jedis);
+    query.release();
+
+    assertThat(calls).extracting(CompletableFuture::join).containsOnly(List.of("Ada"));
+    assertThat(calls.stream().map(call -> System.identityHashCode(call.join())).distinct())
+        .hasSize(5);
+    assertThat(query.runs()).isEqualTo(1);
+    assertThat(METERS.getMeters()).anyMatch(meter -> "herd".equals(meter.getId().getTag("cache")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void changeDuringALoad_keepsItsValueOut(String client) {
+    CacheAside<String, String> aside = strings(app(client));
+
+    for (Instance app : List.of(lettuce, jedis)) {
+      assertThat(aside.get("a", TTL, () -> elsewhere(() -> strings(app).delete("a"))))
+          .isEqualTo("old");
+      assertThat(stored("a")).isNull();
+      aside.get("a", TTL, () -> elsewhere(() -> strings(app).put("a", "new")));
+      assertThat(stored("a")).isEqualTo("new");
+      aside.delete("a");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void keyOfAnotherType_isAnError_andStays(String client) {
+    CacheAside<String, String> aside = strings(app(client));
+
+    for (String moment : List.of("during the load", "before it")) {
+      assertThatThrownBy(
+              () -> aside.get("k", TTL, () -> elsewhere(() -> redis.command("RPUSH", "k", "item"))),
+              moment)
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("key k holds another type");
+      assertThat(redis.command("LLEN", "k")).isEqualTo(1L);
+    }
+    assertThat(Protection.problems(app(client).context.getBeanFactory())).isEmpty();
+  }
+
+  @Test
+  void unreadableValue_throws_butOneThatReadsAsNull_isReplaced() {
+    RedisTemplate<String, Object> template = new RedisTemplate<>();
+    template.setKeySerializer(RedisSerializer.string());
+    CacheAside<String, Object> aside = aside(lettuce, on(lettuce, template));
+    redis.command("SET", "broken", "text");
+    template.opsForValue().set("null", null);
+
+    assertThatThrownBy(() -> aside.get("broken", TTL, () -> "v"))
+        .isInstanceOf(SerializationException.class);
+    assertThat(stored("broken")).isEqualTo("text");
+    assertThat(aside.get("null", TTL, () -> "v")).isEqualTo("v");
+    assertThat(template.opsForValue().get("null")).isEqualTo("v");
+    assertThatThrownBy(() -> aside.get("k", TTL, Object::new))
+        .isInstanceOf(SerializationException.class);
+    assertThat(aside.get("k", TTL, () -> "v")).isEqualTo("v");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void transactionSupport_storesAndDeletesAtTheCommit(String client) {
+    StringRedisTemplate template = on(app(client), new StringRedisTemplate());
+    template.setEnableTransactionSupport(true);
+    CacheAside<String, String> aside = aside(app(client), template);
+    redis.command("SET", "deleted", "old");
+
+    for (boolean commit : List.of(false, true)) {
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            assertThat(aside.get("deleted", TTL, () -> "new")).isEqualTo("old");
+            aside.delete("deleted");
+            assertThat(aside.get("k", TTL, () -> "first")).isEqualTo("first");
+            assertThat(aside.get("k", TTL, () -> "second")).isEqualTo("second");
+            aside.get("fenced", TTL, () -> "old");
+            elsewhere(() -> strings(lettuce).delete("fenced"));
+            assertThat(stored("k")).isNull();
+            if (!commit) {
+              status.setRollbackOnly();
+            }
+          });
+      assertThat(stored("k")).isEqualTo(commit ? "second" : null);
+      assertThat(stored("deleted")).isEqualTo(commit ? null : "old");
+      assertThat(stored("fenced")).isNull();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void pipeline_hasTheRepliesOfHandWrittenCode(String client) {
+    StringRedisTemplate template = on(app(client), new StringRedisTemplate());
+    CacheAside<String, String> aside = aside(app(client), template);
+
+    redis.command("SET", "k", "old");
+    List<Object> expected =
+        pipelined(template, () -> byHand(template, "k", () -> "new"), () -> template.delete("x"));
+    redis.command("SET", "k", "old");
+
+    assertThat(pipelined(template, () -> aside.get("k", TTL, () -> "new"), () -> aside.delete("x")))
+        .hasSize(3)
+        .isEqualTo(expected);
+    assertThat(stored("k")).isEqualTo("new");
+  }
+
+  private static List<Object> pipelined(StringRedisTemplate template, Runnable... steps) {
+    return template.executePipelined(
+        new SessionCallback<Object>() {
+          @Override
+          public <K, V> @Nullable Object execute(RedisOperations<K, V> operations) {
+            List.of(steps).forEach(Runnable::run);
+            return null;
+          }
+        });
+  }
+
+  @Test
+  void transactionThatDeletedAKey_readsItsOwnRow_andFencesAgainAtTheCommit() {
+    CacheAside<String, String> aside = strings(lettuce);
+    HeldQuery before = new HeldQuery(() -> "old row");
+
+    CompletableFuture<String> other =
+        TRANSACTION.execute(
+            status -> {
+              aside.delete("k");
+              CompletableFuture<String> call = later(() -> strings(jedis).get("k", before::get));
+              before.awaitRuns(1);
+              assertThat(aside.get("k", TTL, () -> "new row")).isEqualTo("new row");
+              return call;
+            });
+    before.release();
+
+    assertThat(other.join()).isEqualTo("old row");
+    assertThat(stored("k")).isNull();
+  }
+
+  @Test
+  void adoptedCacheOnTheSameKey_sharesLoadsAndFences() {
+    RedisTemplate<String, Object> template = new RedisTemplate<>();
+    template.setKeySerializer(RedisSerializer.string());
+    CacheAside<String, Object> aside = aside(jedis, on(jedis, template));
+    HeldQuery query = new HeldQuery(() -> "Tides");
+
+    CompletableFuture<String> annotated = later(() -> jedis.library.find("1", query));
+    query.awaitRuns(1);
+    CompletableFuture<String> waiter = later(() -> aside.get("books::1", TTL, query::get));
+    awaitWaiters(1, jedis);
+    query.release();
+    assertThat(List.of(annotated.join(), waiter.join())).containsOnly("Tides");
+    assertThat(query.runs()).isEqualTo(1);
+
+    jedis.library.find("2", () -> elsewhere(() -> aside.delete("books::2")));
+    aside.get("books::3", TTL, () -> elsewhere(() -> jedis.cache("books").evictIfPresent("3")));
+    assertThat(redis.command("EXISTS", "books::2", "books::3")).isEqualTo(0L);
+
+    int waits = jedis.waits();
+    assertThat(jedis.library.find("4", () -> aside.get("books::4", TTL, () -> "in")))
+        .isEqualTo("in");
+    assertThat(aside.get("books::5", TTL, () -> jedis.library.find("5", () -> "in")))
+        .isEqualTo("in");
+    assertThat(jedis.waits()).isEqualTo(waits);
+  }
+
+  /** Chooses the database by thread, as multi-tenant applications do. */
+  private static final class TenantTemplate extends StringRedisTemplate {
+    static final ThreadLocal<Integer> TENANT = ThreadLocal.withInitial(() -> 0);
+
+    @Override
+    protected RedisConnection preProcessConnection(RedisConnection connection, boolean existing) {
+      connection.select(TENANT.get());
+      return super.preProcessConnection(connection, existing);
+    }
+
+    static <T> CompletableFuture<T> as(int tenant, Supplier<T> call) {
+      return later(
+          () -> {
+            TENANT.set(tenant);
+            return call.get();
+          });
+    }
+  }
+
+  @Test
+  void templateThatRoutesByTenant_neverMixesValues() {
+    TenantTemplate template = on(jedis, new TenantTemplate());
+    CacheAside<String, String> aside = aside(jedis, template);
+    HeldQuery query = new HeldQuery(() -> "one");
+
+    var first = TenantTemplate.as(1, () -> aside.get("k", TTL, query::get));
+    query.awaitRuns(1);
+    var same = TenantTemplate.as(1, () -> aside.get("k", TTL, query::get));
+    var other = TenantTemplate.as(2, () -> aside.get("k", TTL, () -> "two"));
+    awaitWaiters(2, jedis);
+    query.release();
+
+    assertThat(List.of(first.join(), same.join(), other.join()))
+        .containsExactly("one", "one", "two");
+    assertThat(query.runs()).isEqualTo(1);
+    assertThat(TenantTemplate.as(1, () -> template.opsForValue().get("k")).join()).isEqualTo("one");
+    assertThat(stored("k")).isNull();
+
+    aside.get("fenced", TTL, () -> elsewhere(() -> aside.delete("fenced")));
+    assertThat(stored("fenced")).isNull();
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void withoutACacheManager_itsPropertiesApply_andItCostsNothingUnused(CapturedOutput output) {
+    var runner =
+        Contexts.runner(server.port())
+            .withPropertyValues(
+                "spring.cache.type=none",
+                "spring.data.redis.database=2",
+                "paddock.command-timeout=1m",
+                "paddock.defaults.adopt=false");
+    runner.run(context -> assertThat(Protection.engines(context.getBeanFactory())).isEmpty());
+    runner
+        .withPropertyValues("paddock.caches.tokens.max-wait=7s")
+        .withUserConfiguration(Tokens.class)
+        .run(
+            context -> {
+              assertThat(Protection.engines(context.getBeanFactory()))
+                  .singleElement()
+                  .extracting(engine -> engine.caches().get(0).configuration().maxWait())
+                  .isEqualTo(Duration.ofSeconds(7));
+              context.getBean(Tokens.class).aside.get("k", TTL, () -> "v");
+              assertThat(context.getBean(StringRedisTemplate.class).opsForValue().get("k"))
+                  .isEqualTo("v");
+              assertThat(stored("k")).isNull();
+            });
+    assertThat(output).doesNotContain("paddock.caches.tokens");
+  }
+
+  static final class Tokens {
+    final CacheAside<String, String> aside;
+
+    Tokens(CacheAsideFactory asides, StringRedisTemplate template) {
+      aside = asides.create("tokens", template);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"paddock.enabled=false", "paddock.caches.tokens.enabled=false"})
+  void switchedOff_itSendsOnlyThePlainCommands(String property) {
+    Contexts.runner(server.port())
+        .withConfiguration(AutoConfigurations.of(PlainAsideAutoConfiguration.class))
+        .withPropertyValues("spring.cache.type=none", property)
+        .withUserConfiguration(Tokens.class)
+        .run(
+            context -> {
+              CacheAside<String, String> aside = context.getBean(Tokens.class).aside;
+              aside.get("k", TTL, () -> "keys: " + redis.command("DBSIZE"));
+              assertThat(stored("k")).isEqualTo("keys: 0");
+              aside.delete("k");
+              assertThat(stored("k")).isNull();
+            });
+  }
+
+  @Test
+  void failedDelete_hidesTheOldValue_andIsReplayed() {
+    CacheAside<String, String> aside = strings(lettuce);
+    aside.put("k", "old");
+    redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
+    try {
+      assertThatThrownBy(() -> aside.delete("k")).isInstanceOf(DataAccessException.class);
+      assertThat(aside.get("k", TTL, () -> "new")).isEqualTo("new");
+    } finally {
+      redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
+    }
+    eventually(() -> stored("k") == null);
+    eventually(
+        () ->
+            aside.get("k", TTL, () -> "new") != null
+                && Protection.problems(lettuce.context.getBeanFactory()).isEmpty());
+  }
+
+  @Test
+  void aclWithoutScripts_stillStoresValues() {
+    redis.command("ACL", "SETUSER", "plain", "on", ">secret", "~user:*", "+@all", "-@scripting");
+    try (Instance app =
+        new Instance(
+            server.port(),
+            Instance.ADOPTED,
+            "spring.data.redis.username=plain",
+            "spring.data.redis.password=secret")) {
+      assertThat(strings(app).get("user:1", TTL, () -> "v")).isEqualTo("v");
+      assertThat(stored("user:1")).isEqualTo("v");
+      strings(app).delete("user:1");
+      assertThat(stored("user:1")).isNull();
+    }
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void hungOrDeadRedis_leavesOneLoadPerProcess(String client) {
+    try (RedisServerProcess own = RedisServerProcess.start();
+        Instance app =
+            new Instance(
+                own.port(),
+                Instance.ADOPTED,
+                "spring.data.redis.timeout=300ms",
+                "spring.data.redis.client-type=" + client)) {
+      CacheAside<String, String> aside = strings(app);
+      eventually(() -> catchThrowable(() -> aside.put("k", "cached")) == null);
+
+      for (Runnable fault : List.<Runnable>of(own::pause, own::kill)) {
+        eventually(() -> "cached".equals(aside.get("k", TTL, () -> "loaded")));
+        fault.run();
+        HeldQuery query = new HeldQuery(() -> "loaded");
+        var calls = Instance.herd(4, library -> aside.get("k", TTL, query::get), app);
+        query.release();
+        assertThat(calls).extracting(CompletableFuture::join).containsOnly("loaded");
+        assertThat(query.runs()).isEqualTo(1);
+        assertThat(Protection.problems(app.context.getBeanFactory())).isNotEmpty();
+        assertThatThrownBy(() -> aside.delete("x")).isInstanceOf(DataAccessException.class);
+        if (own.isRunning()) {
+          assertThat(Protection.engines(app.context.getBeanFactory()).get(0).state().silentShards())
+              .isPositive();
+          own.resume();
+        }
+      }
+    }
+  }
+
+  @Tag("full")
+  @Test
+  void cluster_takesAnyKey() {
+    try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
+      for (String client : List.of("lettuce", "jedis")) {
+        int port = cluster.masters().get(0).port();
+        try (Instance app =
+            new Instance(
+                port,
+                Instance.ADOPTED,
+                "spring.data.redis.cluster.nodes=127.0.0.1:" + port,
+                "spring.data.redis.client-type=" + client)) {
+          CacheAside<String, String> aside = strings(app);
+          for (String key : List.of("a", "b", "c", "{tag}:1", "{}x", "odd}{")) {
+            aside.get(key, TTL, () -> elsewhere(() -> aside.delete(key)));
+            assertThat(aside.get(key, TTL, () -> "v")).as("%s on %s", key, client).isEqualTo("v");
+            assertThat(cluster.masterOf(key.getBytes(UTF_8)).console().command("GET", key))
+                .isEqualTo("v".getBytes(UTF_8));
+            aside.delete(key);
+          }
+        }
+      }
+    }
+  }
+}

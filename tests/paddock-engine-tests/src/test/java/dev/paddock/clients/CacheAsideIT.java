@@ -1,0 +1,415 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.paddock.CacheAside;
+import dev.paddock.CacheAsideBuilder;
+import dev.paddock.CacheEvent;
+import dev.paddock.Codec;
+import dev.paddock.Codecs;
+import dev.paddock.FillTimeoutException;
+import dev.paddock.Paddock;
+import dev.paddock.PaddockClosedException;
+import dev.paddock.StoreException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.RedisClusterProcess;
+import dev.paddock.testkit.RedisCommands;
+import dev.paddock.testkit.RedisServerProcess;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Cache-aside in plain Java, beside a client that has no Paddock. */
+@Tag("ci")
+@Tag("any-jdk")
+final class CacheAsideIT extends ClientSuite {
+  private static final Duration TTL = Duration.ofMinutes(10);
+  private static RedisServerProcess server;
+  private static RedisCommands redis;
+
+  private final List<CacheEvent> events = new CopyOnWriteArrayList<>();
+  private final AtomicInteger loads = new AtomicInteger();
+  private final CountDownLatch released = new CountDownLatch(1);
+
+  @BeforeAll
+  static void start() {
+    server = RedisServerProcess.start();
+    redis = server.console();
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  @BeforeEach
+  void empty() {
+    redis.command("FLUSHALL");
+  }
+
+  private Paddock paddock(String uri) {
+    return closing(
+        Paddock.newBuilder()
+            .store(client.store(uri))
+            .connectTimeout(LIMIT)
+            .commandTimeout(LIMIT)
+            .listener(events::add)
+            .build());
+  }
+
+  private CacheAsideBuilder<String> builder() {
+    return paddock(server.uri()).cacheAside("users", Codecs.string());
+  }
+
+  private static @Nullable String stored(String key) {
+    return redis.command("GET", key) instanceof byte[] value ? new String(value, UTF_8) : null;
+  }
+
+  private <T> @Nullable T held(@Nullable T result) throws InterruptedException {
+    loads.incrementAndGet();
+    released.await();
+    return result;
+  }
+
+  /** A call on a thread of its own. Its result is the value or the exception. */
+  private record Call(Thread thread, CompletableFuture<@Nullable Object> result) {
+    static Call start(Callable<@Nullable Object> call) {
+      CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
+      Thread thread =
+          new Thread(
+              () -> {
+                Throwable thrown = catchThrowable(() -> result.complete(call.call()));
+                result.complete(thrown);
+              });
+      thread.setDaemon(true);
+      thread.start();
+      return new Call(thread, result);
+    }
+
+    Call claimed() {
+      until(
+          () ->
+              thread.getState() == Thread.State.WAITING
+                  && Arrays.stream(thread.getStackTrace())
+                      .anyMatch(frame -> frame.getMethodName().equals("claim")));
+      return this;
+    }
+
+    @Nullable Object join() {
+      return result.join();
+    }
+  }
+
+  private Call loading(Callable<@Nullable Object> call) {
+    Call started = Call.start(call);
+    until(() -> loads.get() == 1);
+    return started;
+  }
+
+  @Test
+  void keysBytesAndTtls_areThoseOfHandWrittenCode() {
+    CacheAside<String, String> aside = builder().build();
+    redis.command("SET", "user:1", "theirs");
+
+    assertThat(aside.get("user:1", TTL, () -> "loaded")).isEqualTo("theirs");
+    assertThat(aside.get("user:ü", TTL, () -> "loaded")).isEqualTo("loaded");
+    assertThat(aside.get("user:3", () -> "")).isEmpty();
+    assertThat(aside.get("user:3", () -> "again")).isEmpty();
+    aside.put("user:4", "put", TTL);
+    aside.put("user:5", "put");
+
+    assertThat(List.of("user:ü", "user:3", "user:4"))
+        .map(CacheAsideIT::stored)
+        .containsExactly("loaded", "", "put");
+    assertThat(List.of("user:ü", "user:4"))
+        .allSatisfy(
+            key -> assertThat((Long) redis.command("PTTL", key)).isBetween(570_000L, 600_000L));
+    assertThat(List.of("user:1", "user:3", "user:5"))
+        .map(key -> redis.command("PTTL", key))
+        .containsOnly(-1L);
+    aside.delete("user:1");
+    assertThat(redis.command("DBSIZE")).isEqualTo(4L);
+    assertThat(events).filteredOn(CacheEvent.Hit.class::isInstance).hasSize(2);
+  }
+
+  @Test
+  void herd_loadsOnce_andSharesNoInstance() {
+    List<CacheAside<String, byte[]>> fleet =
+        List.of(
+            paddock(server.uri()).cacheAside("a", Codecs.bytes()).build(),
+            paddock(server.uri()).cacheAside("b", Codecs.bytes()).build());
+    List<Call> calls = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      CacheAside<String, byte[]> aside = fleet.get(i % 2);
+      Callable<@Nullable Object> get = () -> aside.get("k", TTL, () -> held(bytes("one")));
+      calls.add(i == 0 ? loading(get) : Call.start(get).claimed());
+    }
+    released.countDown();
+
+    List<byte[]> results = calls.stream().map(call -> (byte[]) call.join()).toList();
+    assertThat(results).containsOnly(bytes("one"));
+    assertThat(results.stream().distinct()).hasSize(5);
+    assertThat(loads).hasValue(1);
+  }
+
+  @Test
+  void changeDuringALoad_keepsItsValueOut() {
+    CacheAside<String, String> aside = builder().build();
+    CacheAside<String, String> other = builder().build();
+
+    assertThat(aside.get("deleted", TTL, () -> after(() -> other.delete("deleted"))))
+        .isEqualTo("old");
+    aside.get("put", TTL, () -> after(() -> other.put("put", "new", TTL)));
+    aside.get("set", TTL, () -> after(() -> redis.command("SET", "set", "new")));
+
+    assertThat(List.of("deleted", "put", "set"))
+        .map(CacheAsideIT::stored)
+        .containsExactly(null, "new", "new");
+  }
+
+  private static String after(Runnable change) {
+    change.run();
+    return "old";
+  }
+
+  @Test
+  void loaderThatUsesItsOwnKey_worksAsByHand() {
+    CacheAside<String, String> aside = builder().loadLimit("database", 1).build();
+
+    assertThat(aside.get("a", TTL, () -> aside.get("a", TTL, () -> "in") + "+out"))
+        .isEqualTo("in+out");
+    aside.get("b", TTL, () -> after(() -> aside.delete("b")));
+    aside.get("c", TTL, () -> after(() -> aside.put("c", "loading")));
+    aside.get("d", TTL, () -> aside.get("e", TTL, () -> "nested"));
+
+    assertThat(List.of("a", "b", "c", "d", "e"))
+        .map(CacheAsideIT::stored)
+        .containsExactly("in+out", "old", "old", "nested", "nested");
+    assertThat(events).noneMatch(CacheEvent.ExtraLoad.class::isInstance);
+  }
+
+  @Test
+  void nullResult_isNotStored_andItsWaitersLoadTogether() {
+    CacheAside<String, String> aside = builder().build();
+    Call first = loading(() -> aside.get("k", TTL, () -> held(null)));
+    CountDownLatch together = new CountDownLatch(4);
+    List<Call> waiters = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      CacheAside.ValueLoader<String, InterruptedException> loader =
+          () -> {
+            together.countDown();
+            together.await();
+            return null;
+          };
+      waiters.add(Call.start(() -> aside.get("k", TTL, loader)).claimed());
+    }
+    released.countDown();
+
+    assertThat(first.join()).isNull();
+    assertThat(waiters).map(Call::join).containsOnlyNulls();
+    assertThat(events)
+        .noneMatch(
+            event ->
+                event instanceof CacheEvent.ExtraLoad extra
+                    && extra.cause() == CacheEvent.ExtraLoad.Cause.HEDGED);
+    assertThat(stored("k")).isNull();
+    aside.get("k", TTL, () -> "created");
+    assertThat(stored("k")).isEqualTo("created");
+  }
+
+  @Test
+  void failingLoaders_giveEachCallerItsOwnException() {
+    CacheAside<String, String> aside = builder().build();
+    List<IOException> thrown = new ArrayList<>();
+    List<Call> calls = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      IOException own = new IOException("caller " + i);
+      thrown.add(own);
+      Callable<@Nullable Object> get =
+          () ->
+              aside.get(
+                  "k",
+                  TTL,
+                  () -> {
+                    held(null);
+                    throw own;
+                  });
+      calls.add(i == 0 ? loading(get) : Call.start(get).claimed());
+    }
+    released.countDown();
+
+    assertThat(calls).map(Call::join).containsExactlyElementsOf(thrown);
+    assertThat(aside.get("k", TTL, () -> "recovered")).isEqualTo("recovered");
+  }
+
+  @Test
+  void interrupt_endsOnlyThatCall() {
+    CacheAside<String, String> aside = builder().build();
+    Call leader = loading(() -> aside.get("k", TTL, () -> held("first")));
+    Call leaving = Call.start(() -> aside.get("k", TTL, () -> held("second"))).claimed();
+    Call staying = Call.start(() -> aside.get("k", TTL, () -> "third")).claimed();
+
+    leaving.thread.interrupt();
+    assertThat(leaving.join()).isInstanceOf(InterruptedException.class);
+    leader.thread.interrupt();
+
+    assertThat(leader.join()).isInstanceOf(InterruptedException.class);
+    assertThat(staying.join()).isEqualTo("third");
+    assertThat(stored("k")).isEqualTo("third");
+  }
+
+  @Test
+  void keyOfAnotherType_isAnError_andStays() {
+    CacheAside<String, String> aside = builder().build();
+
+    for (String moment : List.of("during the load", "before it")) {
+      assertThatThrownBy(
+              () -> aside.get("k", TTL, () -> after(() -> redis.command("RPUSH", "k", "item"))),
+              moment)
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("key k holds another type");
+      assertThat(redis.command("LLEN", "k")).isEqualTo(1L);
+    }
+  }
+
+  @Test
+  void valueThatCannotBeDecoded_throws_andStays() {
+    Codec<Integer> numbers =
+        new Codec<>() {
+          @Override
+          public byte[] encode(Integer value) {
+            return bytes(value.toString());
+          }
+
+          @Override
+          public Integer decode(byte[] payload) {
+            return Integer.valueOf(new String(payload, UTF_8));
+          }
+        };
+    CacheAside<String, Integer> aside = paddock(server.uri()).cacheAside("n", numbers).build();
+    redis.command("SET", "k", "text");
+
+    assertThatThrownBy(() -> aside.get("k", TTL, () -> 1))
+        .isInstanceOf(NumberFormatException.class);
+    assertThat(stored("k")).isEqualTo("text");
+  }
+
+  @Test
+  void maxWaitAndLoadLimit_apply() {
+    CacheAside<String, String> aside =
+        builder().maxWait(Duration.ofMillis(50)).loadLimit("database", 1).build();
+    // It has no short maxWait, so that a slow machine still grants its permit in time.
+    CacheAside<String, String> patient = builder().loadLimit("database", 1).build();
+    Call first = loading(() -> patient.get("k", TTL, () -> held("one")));
+
+    assertThatThrownBy(() -> aside.get("k", TTL, () -> "two"))
+        .isInstanceOf(FillTimeoutException.class);
+    assertThatThrownBy(() -> aside.get("other", TTL, () -> "two"))
+        .isInstanceOf(TooManyLoadsException.class);
+    released.countDown();
+    assertThat(first.join()).isEqualTo("one");
+  }
+
+  @Test
+  void badInput_isRejected() {
+    Paddock paddock = paddock(server.uri());
+    CacheAside<String, String> aside = paddock.cacheAside("users", Codecs.string()).build();
+
+    assertThatThrownBy(() -> aside.get("k", Duration.ZERO, () -> "v"))
+        .hasMessageContaining("timeToLive must be at least 1 ms");
+    assertThatThrownBy(() -> paddock.cache("users", Codecs.string()).build())
+        .hasMessageContaining("already");
+    paddock.close();
+    assertThatThrownBy(() -> aside.delete("k")).isInstanceOf(PaddockClosedException.class);
+  }
+
+  @Test
+  void failedDelete_hidesTheOldValue_andIsReplayed() {
+    CacheAside<String, String> aside = builder().build();
+    aside.put("k", "old");
+    redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
+    try {
+      assertThatThrownBy(() -> aside.delete("k")).isInstanceOf(StoreException.class);
+      assertThat(aside.get("k", TTL, () -> "new")).isEqualTo("new");
+      assertThat(stored("k")).isEqualTo("old");
+    } finally {
+      redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
+    }
+    until(() -> stored("k") == null);
+  }
+
+  @Test
+  @Tag("full")
+  void withoutRedis_aHerdLoadsOnce_untilItConnectsOrAnswersAgain() {
+    FaultProxy proxy = closing(FaultProxy.to(server.port()));
+    proxy.refuse(true);
+    Paddock paddock =
+        closing(
+            Paddock.newBuilder()
+                .store(client.store(proxy.uri()))
+                .startWithoutStore(true)
+                .commandTimeout(Duration.ofMillis(300))
+                .build());
+    CacheAside<String, String> aside = paddock.cacheAside("users", Codecs.string()).build();
+    Call first = loading(() -> aside.get("k", TTL, () -> held("one")));
+    Call second = Call.start(() -> aside.get("k", TTL, () -> "two")).claimed();
+    released.countDown();
+    assertThat(List.of(first, second)).map(Call::join).containsOnly("one");
+
+    proxy.refuse(false);
+    until(() -> aside.get("k", TTL, () -> "stored") != null && "stored".equals(stored("k")));
+
+    proxy.blackHoleDown(true);
+    until(() -> "x".equals(aside.get("k", TTL, () -> "x")) && paddock.state().silentShards() == 1);
+    assertThat(paddock.problems()).isNotEmpty();
+    proxy.healByReset();
+    until(() -> "stored".equals(aside.get("k", TTL, () -> "x")));
+  }
+
+  @Test
+  void otherDatabase_hasTheValue() {
+    paddock(server.uri() + "/3").cacheAside("users", Codecs.string()).build().get("k", () -> "v");
+
+    try (RedisCommands third = server.connect()) {
+      third.command("SELECT", "3");
+      assertThat(third.command("GET", "k")).isEqualTo(bytes("v"));
+    }
+    assertThat(redis.command("DBSIZE")).isEqualTo(0L);
+  }
+
+  @Test
+  @Tag("full")
+  void cluster_takesAnyKey() {
+    RedisClusterProcess cluster = closing(RedisClusterProcess.start());
+    CacheAside<String, String> aside =
+        paddock(cluster.uri()).cacheAside("users", Codecs.string()).build();
+
+    for (String key : List.of("a", "b", "c", "{tag}:1", "{}x", "odd}{", "")) {
+      aside.get(key, TTL, () -> "v");
+      assertThat(cluster.masterOf(bytes(key)).console().command("GET", key)).isEqualTo(bytes("v"));
+      aside.delete(key);
+      assertThat(aside.get(key, TTL, () -> "new")).isEqualTo("new");
+    }
+  }
+}
