@@ -58,6 +58,7 @@ compare_shops() {
   logged "$log" 1 '^same manager: .*\.RedisCacheManager$'
   logged "$shop-without.log" 1 '^herd plain: loads [67], '
   logged "$log" 1 '^leased: null, then ran$'
+  logged "$log" 1 '^cache-aside: new, stored new, expires true, put$'
   if [ "$2" = lettuce ]; then
     case $1 in
       2.7.* | 3.[01].*)

@@ -47,6 +47,7 @@ final class Extras {
     Supplier<String> elsewhere = () -> two.getBean(Job.class).run(() -> "ran");
     String meanwhile = one.getBean(Job.class).run(() -> "" + CompletableFuture.supplyAsync(elsewhere).join());
     System.out.println("leased: " + meanwhile + ", then " + elsewhere.get());
+    System.out.println("cache-aside: " + ByHand.check(one, two));
     if (DATABASE) {
       System.out.println("outbox rows: " + Outbox.rowsOfAnEviction(one));
       System.out.println("health: " + Actuator.get(one, "health/paddock"));
