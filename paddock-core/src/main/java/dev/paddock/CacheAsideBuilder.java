@@ -28,7 +28,7 @@ public final class CacheAsideBuilder<V> {
   private @Nullable Duration maxWait;
 
   CacheAsideBuilder(CacheBuilder<Object, Object> cache, Codec<V> codec) {
-    this.cache = cache.adaptiveWaiting(true).coolDown(Duration.ZERO);
+    this.cache = cache.adaptiveWaiting(true).coolDown(Duration.ZERO).jitter(0);
     this.codec = codec;
   }
 
@@ -53,6 +53,30 @@ public final class CacheAsideBuilder<V> {
   public CacheAsideBuilder<V> maxLoadTime(Duration duration) {
     cache.maxLoadTime(duration);
     maxLoadTime = duration;
+    return this;
+  }
+
+  /**
+   * Reloads a key that is in use shortly before it expires, so that nobody has to wait. One caller
+   * runs its loader, and gets the stored value if that fails or returns null. Off by default.
+   *
+   * <p>Use it only if loaders can always recompute the value, and do not run in transactions that
+   * may roll back.
+   *
+   * @param beta 0 (off) to 10; 1 suits most caches, and higher values refresh earlier
+   */
+  public CacheAsideBuilder<V> earlyRefresh(double beta) {
+    cache.earlyRefresh(beta);
+    return this;
+  }
+
+  /**
+   * Like {@link #earlyRefresh}, but refreshes once a fixed fraction of the TTL has passed.
+   *
+   * @param part above 0 and at most 1 (off), for example 0.8
+   */
+  public CacheAsideBuilder<V> earlyRefreshAt(double part) {
+    cache.earlyRefreshAt(part);
     return this;
   }
 

@@ -19,15 +19,17 @@ record AsideFill<V>(AsideKey<V> key, @Nullable Duration timeToLive) {
   /** How long a lease waits for a commit. Transactions may be waiting for each other's keys. */
   private static final Duration COMMIT_WAIT = Duration.ofSeconds(2);
 
-  /**
-   * Loads and stores the value.
-   *
-   * @param reachable whether the caller's own read has worked
-   */
+  /** What the caller's own read has led to. */
+  enum Reason {
+    MISS,
+    OUTAGE,
+    REFRESH
+  }
+
   <E extends Exception> @Nullable V load(
-      Grant grant, ValueLoader<? extends V, E> loader, boolean reachable) throws E {
+      Grant grant, ValueLoader<? extends V, E> loader, Reason reason) throws E {
     try {
-      RunningLoad<V> load = new RunningLoad<>(key.id());
+      RunningLoad<V> load = new RunningLoad<>(key.id(), reason == Reason.REFRESH);
       V value = load.run(grant.scope(), loader);
       if (value == null) {
         end(() -> grant.skip(Grant.UNSHARED));
@@ -36,7 +38,7 @@ record AsideFill<V>(AsideKey<V> key, @Nullable Duration timeToLive) {
         quietly(() -> key.write(value, timeToLive));
         end(() -> grant.skip(null));
       } else if (key.isDirect()) {
-        store(grant, value, reachable);
+        store(grant, value, reason);
       } else {
         storeIndirectly(grant, value);
       }
@@ -51,15 +53,15 @@ record AsideFill<V>(AsideKey<V> key, @Nullable Duration timeToLive) {
     }
   }
 
-  private void store(Grant grant, V value, boolean reachable) {
+  private void store(Grant grant, V value, Reason reason) {
     byte[] bytes = key.encode(value);
-    if (reachable && key.timing() == Timing.AT_COMMIT) {
+    if (reason == Reason.MISS && key.timing() == Timing.AT_COMMIT) {
       grant.defer(COMMIT_WAIT);
       key.fillAtCommit(grant, () -> end(() -> grant.fill(bytes, timeToLive)));
       return;
     }
     Fill fill = end(() -> grant.fill(bytes, timeToLive));
-    if (reachable && key.outage() == null) {
+    if (reason == Reason.MISS && key.outage() == null) {
       if (fill == Fill.UNPROTECTED) {
         // Redis answers the application but not the engine, perhaps because of an ACL.
         quietly(() -> key.writeIfAbsent(value, timeToLive));

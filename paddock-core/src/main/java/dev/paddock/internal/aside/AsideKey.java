@@ -87,6 +87,21 @@ public interface AsideKey<V> {
 
   Claimant claimant();
 
+  /** The TTL with which a value is stored if the caller asks for the given one. */
+  default @Nullable Duration timeToLive(@Nullable Duration requested) {
+    return requested;
+  }
+
+  /** Whether the caller must not refresh early, because its load might be rolled back. */
+  default boolean isInTransaction() {
+    return false;
+  }
+
+  /** Whether this thread is inside an early refresh of the key. */
+  default boolean isRefreshingHere() {
+    return RunningLoad.isRefreshing(this::id);
+  }
+
   /** Whether this thread is inside a load of the key, which a claim would wait for. */
   default boolean isLoadingHere() {
     return RunningLoad.exists(id());

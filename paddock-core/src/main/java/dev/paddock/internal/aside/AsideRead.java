@@ -11,12 +11,14 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.aside.AsideFill.Reason;
 import dev.paddock.internal.aside.AsideKey.Timing;
 import dev.paddock.internal.aside.AsideKey.Unavailable;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -52,15 +54,16 @@ final class AsideRead<V, E extends Exception> {
     this.key = key;
     this.coordinator = Coordinator.of(engine);
     this.config = engine.configuration();
-    this.timeToLive = timeToLive;
+    this.timeToLive = key.timeToLive(timeToLive);
     this.loader = loader;
   }
 
   @Nullable V get() throws E {
-    V found = read();
+    V found = key.isRefreshingHere() ? null : read();
     coordinator.onRead(key.engineKey(), found != null);
     if (found != null) {
-      return found;
+      Refreshes refreshes = key.isDirect() ? coordinator.refreshes() : null;
+      return refreshes != null && isDue(refreshes) ? refresh(refreshes, found) : found;
     }
     if (key.isLoadingHere()) {
       return loader.load();
@@ -74,6 +77,35 @@ final class AsideRead<V, E extends Exception> {
     }
     key.dropFillAtCommit();
     return inProcess && !key.isDirect() ? loadUncached() : share();
+  }
+
+  private boolean isDue(Refreshes refreshes) {
+    return !key.isLoadingHere()
+        && refreshes.isDue(key.engineKey(), loader.getClass(), key.isInTransaction());
+  }
+
+  /** Without Paddock this call would have hit, so nothing that goes wrong here reaches it. */
+  private V refresh(Refreshes refreshes, V hit) {
+    try {
+      byte[] bytes = key.encode(hit);
+      Claim claim =
+          key.send(
+              () -> refreshes.claim(key.engineKey(), bytes, timeToLive, true, claimant(0)),
+              sent -> sent.answer().isDone());
+      V value =
+          await(claim.answer()).join() instanceof Grant grant
+              ? new AsideFill<>(key, timeToLive).load(grant, loader, Reason.REFRESH)
+              : null;
+      return value == null ? hit : value;
+    } catch (VirtualMachineError e) {
+      throw e;
+    } catch (Throwable e) {
+      // The engine has reported a failed load.
+      if (e instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      return hit;
+    }
   }
 
   private @Nullable V read() {
@@ -208,14 +240,16 @@ final class AsideRead<V, E extends Exception> {
     AsideFill<V> fill = new AsideFill<>(key, timeToLive);
     // The engine cannot see such values, so it grants loads of keys that have one.
     V found = key.isDirect() ? null : fill.readAgain(grant);
-    return found != null ? found : fill.load(grant, loader, !inProcess);
+    return found != null
+        ? found
+        : fill.load(grant, loader, inProcess ? Reason.OUTAGE : Reason.MISS);
   }
 
   /** Loads within the load limit, and neither shares nor stores the result. */
   private @Nullable V loadUncached() throws E {
     Grant permit = config.loadLimit() == null ? null : permit();
     try {
-      return new RunningLoad<V>(key.id())
+      return new RunningLoad<V>(key.id(), false)
           .run(permit == null ? Runnable::run : permit.scope(), loader);
     } finally {
       if (permit != null) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** One put or delete: the application's own command, within the engine's order of writes. */
 record AsideWrite<V>(AsideKey<V> key) {
   void put(V value, @Nullable Duration timeToLive) {
-    change(value, () -> key.write(value, timeToLive));
+    change(value, () -> key.write(value, key.timeToLive(timeToLive)));
   }
 
   void delete() {

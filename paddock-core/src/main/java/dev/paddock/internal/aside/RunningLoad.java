@@ -6,6 +6,7 @@ package dev.paddock.internal.aside;
 
 import dev.paddock.CacheAside.ValueLoader;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A loader that the current thread is inside. */
@@ -13,13 +14,21 @@ public final class RunningLoad<V> {
   private static final ThreadLocal<@Nullable RunningLoad<?>> CURRENT = new ThreadLocal<>();
 
   private final Object id;
+  private final boolean refreshes;
   private final @Nullable RunningLoad<?> outer = CURRENT.get();
   private boolean changedItsKey;
   private @Nullable V value;
   private @Nullable Throwable failure;
 
-  RunningLoad(Object id) {
+  RunningLoad(Object id, boolean refreshes) {
     this.id = id;
+    this.refreshes = refreshes;
+  }
+
+  /** Whether a read must miss, because a refresh would otherwise store the old value again. */
+  public static boolean isRefreshing(Supplier<Object> id) {
+    RunningLoad<?> load = CURRENT.get() == null ? null : find(id.get());
+    return load != null && load.refreshes;
   }
 
   /** Whether waiting for the key would mean waiting for this thread. */

@@ -69,7 +69,9 @@ final class CacheAsideIT {
         new Instance(
             server.port(),
             context -> context.registerBean(PaddockMetrics.class, () -> PaddockMetrics.of(METERS)),
-            Instance.ADOPTED);
+            Instance.ADOPTED,
+            "paddock.caches.hot.early-refresh-at=0.00001",
+            "paddock.caches.hot.time-to-live=1h");
     jedis = new Instance(server.port(), Instance.ADOPTED, "spring.data.redis.client-type=jedis");
   }
 
@@ -342,6 +344,25 @@ final class CacheAsideIT {
     assertThat(aside.get("books::5", TTL, () -> jedis.library.find("5", () -> "in")))
         .isEqualTo("in");
     assertThat(jedis.waits()).isEqualTo(waits);
+  }
+
+  @Test
+  void earlyRefresh_skipsCallersInATransaction_andKeepsTheTtlOfTheCall() {
+    CacheAside<String, String> aside =
+        lettuce
+            .context
+            .getBean(CacheAsideFactory.class)
+            .create("hot", on(lettuce, new StringRedisTemplate()));
+    aside.get("k", TTL, () -> "old");
+    eventually(() -> (Long) redis.command("PTTL", "k") < TTL.toMillis() - 100);
+
+    String inTransaction = TRANSACTION.execute(status -> aside.get("k", TTL, () -> "uncommitted"));
+    assertThat(inTransaction).isEqualTo("old");
+    eventually(() -> "new".equals(aside.get("k", TTL, () -> "new")));
+
+    assertThat(contents()).last().isEqualTo("new".getBytes(UTF_8));
+    aside.put("without", "a TTL");
+    assertThat((Long) redis.command("PTTL", "without")).isBetween(3_500_000L, 3_600_000L);
   }
 
   /** Chooses the database by thread, as multi-tenant applications do. */

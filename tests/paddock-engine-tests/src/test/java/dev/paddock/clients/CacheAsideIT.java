@@ -331,6 +331,87 @@ final class CacheAsideIT extends ClientSuite {
     assertThat(first.join()).isEqualTo("one");
   }
 
+  /** Values are due a few milliseconds after they are stored. */
+  private CacheAside<String, String> refreshing() {
+    CacheAside<String, String> aside = builder().earlyRefreshAt(0.00001).build();
+    aside.get("k", TTL, () -> "old");
+    return aside;
+  }
+
+  private Call refreshOf(CacheAside<String, String> aside) {
+    return loading(
+        () -> {
+          String value = "old";
+          while (loads.get() == 0) {
+            value = aside.get("k", TTL, () -> held("new"));
+          }
+          return value;
+        });
+  }
+
+  @Test
+  void earlyRefresh_makesOnlyItsCallerWait() {
+    CacheAside<String, String> aside = refreshing();
+    Call refresher = refreshOf(aside);
+
+    assertThat(aside.get("k", TTL, () -> "other")).isEqualTo("old");
+    released.countDown();
+
+    assertThat(refresher.join()).isEqualTo("new");
+    assertThat(stored("k")).isEqualTo("new");
+  }
+
+  @Test
+  void earlyRefresh_doesNotUndoAPlainDelete() {
+    Call refresher = refreshOf(refreshing());
+
+    redis.command("DEL", "k");
+    released.countDown();
+
+    refresher.join();
+    assertThat(stored("k")).isNull();
+  }
+
+  @Test
+  void earlyRefreshThatFailsOrFindsNothing_returnsTheHit() {
+    List<CacheAside.ValueLoader<String, IOException>> results =
+        List.of(
+            () -> null,
+            () -> {
+              throw new IOException("down");
+            });
+    for (CacheAside.ValueLoader<String, IOException> result : results) {
+      redis.command("FLUSHALL");
+      loads.set(0);
+      CacheAside<String, String> aside = refreshing();
+      CacheAside.ValueLoader<String, IOException> counted =
+          () -> {
+            loads.incrementAndGet();
+            return result.load();
+          };
+      until(
+          () -> {
+            assertThat(aside.get("k", TTL, counted)).isEqualTo("old");
+            return loads.get() > 0;
+          });
+      assertThat(stored("k")).isEqualTo("old");
+    }
+    assertThat(events)
+        .anyMatch(
+            event ->
+                event instanceof CacheEvent.LoadEnded load
+                    && load.end() == CacheEvent.LoadEnd.FAILED);
+  }
+
+  @Test
+  void earlyRefreshThatReadsItsOwnKey_reachesTheSource() {
+    CacheAside<String, String> aside = refreshing();
+
+    until(() -> "new".equals(aside.get("k", TTL, () -> aside.get("k", TTL, () -> "new"))));
+
+    assertThat(stored("k")).isEqualTo("new");
+  }
+
   @Test
   void badInput_isRejected() {
     Paddock paddock = paddock(server.uri());

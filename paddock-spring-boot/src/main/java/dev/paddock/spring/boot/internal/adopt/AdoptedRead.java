@@ -11,6 +11,7 @@ import static org.springframework.transaction.support.TransactionSynchronization
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.aside.RunningLoad;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
@@ -48,7 +49,8 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
 
   /** A refresh that reads its own key must miss, or it would store the old value again. */
   private boolean isInsideRefresh() {
-    return refreshes() != null && SharedLoad.current() != null && SharedLoad.isRefreshing(id());
+    return RunningLoad.isRefreshing(this::id)
+        || (refreshes() != null && SharedLoad.current() != null && SharedLoad.isRefreshing(id()));
   }
 
   private @Nullable WriterRead observer() {

@@ -255,6 +255,28 @@ final class TemplateKey<K, V> implements AsideKey<V> {
     return caller.claimant();
   }
 
+  /** A TTL in the call wins over {@code time-to-live}, because it may be a token's lifetime. */
+  @Override
+  public @Nullable Duration timeToLive(@Nullable Duration requested) {
+    if (cache == null) {
+      return requested;
+    }
+    return requested == null
+        ? cache.timeToLive(bytes, null)
+        : cache.coordinator().withJitter(bytes, requested);
+  }
+
+  @Override
+  public boolean isInTransaction() {
+    return TransactionSynchronizationManager.isActualTransactionActive() || holdsConnection();
+  }
+
+  @Override
+  public boolean isRefreshingHere() {
+    return AsideKey.super.isRefreshingHere()
+        || (SharedLoad.current() != null && SharedLoad.isRefreshing(id()));
+  }
+
   @Override
   public boolean isLoadingHere() {
     return AsideKey.super.isLoadingHere() || SharedLoad.isLoading(id());
