@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +40,13 @@ final class AdoptedRefreshes implements Refreshes {
   private static final int HITS_BEFORE_WARNING = 100;
   private static final Object ANY_METHOD = "the loader";
 
+  /** Each refresh holds up a request that had a hit, so a source that hangs must not get more. */
+  private static final int MAX_RUNNING = 8;
+
+  private final Environment env;
+  private final long maxLoadNanos;
   private final String name;
+  private final Set<Refresh> running = ConcurrentHashMap.newKeySet();
   private final RefreshSchedule schedule;
   private final Requests requests;
 
@@ -47,6 +54,8 @@ final class AdoptedRefreshes implements Refreshes {
   private final Map<Object, AtomicInteger> untilWarning = new ConcurrentHashMap<>();
 
   AdoptedRefreshes(Environment env, CacheConfiguration<?, ?> config, Requests requests) {
+    this.env = env;
+    this.maxLoadNanos = config.maxLoadTime().toNanos();
     this.name = config.name();
     this.schedule = new RefreshSchedule(env, config);
     this.requests = requests;
@@ -61,7 +70,14 @@ final class AdoptedRefreshes implements Refreshes {
       state.readByAnother = true;
     }
     warnIfAlwaysInTransaction(reader, inTransaction);
-    return schedule.onHit(state) && !inTransaction && schedule.take(state);
+    return schedule.onHit(state) && !inTransaction && hasRoom() && schedule.take(state);
+  }
+
+  private boolean hasRoom() {
+    if (running.size() >= MAX_RUNNING) {
+      running.removeIf(Refresh::isForgotten);
+    }
+    return running.size() < MAX_RUNNING;
   }
 
   private void warnIfAlwaysInTransaction(Object method, boolean inTransaction) {
@@ -97,7 +113,8 @@ final class AdoptedRefreshes implements Refreshes {
           CompletableFuture.completedFuture(new Claim.Unstored(null)), new CompletableFuture<>());
     }
     Duration window = Duration.ofNanos(Math.max(1, schedule.windowNanos(state, ttl)));
-    Refresh refresh = new Refresh(state, hit);
+    Refresh refresh = new Refresh(state, hit, blocking);
+    running.add(refresh);
     Claim claim = requests.refresh(key, window, blocking, claimant, refresh);
     // The caller sees its answer only after the schedule has.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
@@ -112,6 +129,7 @@ final class AdoptedRefreshes implements Refreshes {
                       var ignored = grant.skip(null);
                     }
                   } else {
+                    running.remove(refresh);
                     onNotGranted(state, found, ttl);
                     answer.complete(new Claim.Unstored(null));
                   }
@@ -152,10 +170,18 @@ final class AdoptedRefreshes implements Refreshes {
   private final class Refresh implements GrantObserver {
     private final KeyState state;
     private final byte[] hit;
+    private final boolean blocking;
+    private final long startNanos = env.nanoTime();
 
-    Refresh(KeyState state, byte[] hit) {
+    Refresh(KeyState state, byte[] hit, boolean blocking) {
+      this.blocking = blocking;
       this.state = state;
       this.hit = hit;
+    }
+
+    /** An asynchronous load may never end, and holds no thread. */
+    boolean isForgotten() {
+      return !blocking && env.nanoTime() - startNanos > maxLoadNanos;
     }
 
     void begin(Claimant claimant) {
@@ -175,6 +201,7 @@ final class AdoptedRefreshes implements Refreshes {
 
     @Override
     public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+      running.remove(this);
       state.refresher = null;
       if (stored) {
         schedule.onStored(state, nanos(timeToLive), loadNanos);

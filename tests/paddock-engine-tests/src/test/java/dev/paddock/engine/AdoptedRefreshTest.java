@@ -303,6 +303,29 @@ final class AdoptedRefreshTest {
   }
 
   @Test
+  void sourceThatHangs_holdsUpOnlyAFewCallers() {
+    ttl = () -> Duration.ofHours(10);
+    AdoptedNode a = at(0.5, "a");
+    List<Grant> hung = new ArrayList<>();
+
+    for (int i = 0; i < 100; i++) {
+      set("k" + i, Duration.ofHours(1).toMillis());
+      fleet.advance(Duration.ofSeconds(1));
+      Grant grant = hit(a, "k" + i);
+      for (int hits = 1; hits < 8 && grant == null; hits++) {
+        grant = hit(a, "k" + i);
+      }
+      if (grant != null) {
+        hung.add(grant);
+      }
+    }
+
+    assertThat(hung).hasSize(8);
+    a.await(hung.get(0).skip(null));
+    assertThat(hit(a, "k99")).isNotNull();
+  }
+
+  @Test
   void fullRedis_startsNoRefresh() {
     AdoptedNode a = at(0.5, "a");
     set("k", 3_000);
