@@ -12,6 +12,10 @@ if type(text) == 'string' and string.sub(text, 1, 32) == ARGV[1]
   if ARGV[2] ~= '' then
     redis.call('SETRANGE', L, '146', ' ' .. ARGV[2] .. ' 0000000000')
   end
+  if #text >= 249 then
+    -- An early refresh that deletes its own key still stores, as any load does.
+    redis.call('SETRANGE', L, '233', '0000000000000000')
+  end
   return 'KEPT'
 end
 redis.call('DEL', L)

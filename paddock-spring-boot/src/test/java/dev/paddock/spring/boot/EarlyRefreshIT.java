@@ -284,6 +284,23 @@ final class EarlyRefreshIT {
   }
 
   @Test
+  void refreshThatEvictsItsOwnKey_isStillStored() {
+    due(Shape.SYNC);
+    Query evicting =
+        counted(
+            () -> {
+              app.cache("books").evictIfPresent(id);
+              return "new";
+            });
+
+    for (int i = 0; i < HITS && runs.get() == 0; i++) {
+      app.library.sync(id, evicting);
+    }
+
+    assertThat(other.cache("books").get(id, String.class)).isEqualTo("new");
+  }
+
+  @Test
   void interruptedRefresh_returnsTheHit_andKeepsTheInterrupt() {
     due(Shape.PLAIN);
     Query interrupted =

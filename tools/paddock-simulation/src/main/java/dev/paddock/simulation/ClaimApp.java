@@ -20,6 +20,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.simulation.ClaimHistory.Effect;
 import dev.paddock.simulation.ClaimHistory.Value;
@@ -82,9 +83,34 @@ final class ClaimApp {
                 return withoutRedis(key, start);
               }
               coordinator.onRead(bytes(key), found != null);
-              return found == null ? claim(key, start) : check(key, start, found);
+              return found == null ? claim(key, start) : hit(key, start, found);
             })
         .thenCompose(next -> next);
+  }
+
+  private CompletableFuture<Boolean> hit(String key, long start, byte[] found) {
+    check(key, start, found);
+    Refreshes refreshes = coordinator.refreshes();
+    if (refreshes == null || !refreshes.isDue(bytes(key), null, random.nextInt(8) == 0)) {
+      return DONE;
+    }
+    Claim claim =
+        refreshes.claim(bytes(key), found, world.ttl, random.nextBoolean(), Claimant.UNKNOWN);
+    if (random.nextInt(12) == 0) {
+      pause(3).thenRun(() -> claim.answer().cancel(false));
+    }
+    return answer(claim)
+        .thenCompose(answer -> answer instanceof Grant grant ? refresh(key, grant) : DONE);
+  }
+
+  private CompletableFuture<Boolean> refresh(String key, Grant grant) {
+    Value value = history.value(pod, key, null);
+    value.refresh = true;
+    if (random.nextInt(4) == 0) {
+      pod.trace(() -> "deletes " + key + " without Paddock");
+      pause(world.loadMillis).thenRun(() -> redis.remove(new KeyRange(key, false)));
+    }
+    return load(new Load(grant, value));
   }
 
   private CompletableFuture<Boolean> check(String key, long start, byte[] found) {
@@ -217,6 +243,9 @@ final class ClaimApp {
               }
               if (world.healthy) {
                 world.violate(Invariant.I10, "a fill on a healthy store is " + fill);
+              }
+              if (value.refresh) {
+                return DONE;
               }
               value.unprotected = true;
               return redis.set(CALLER, value.key, value.text).handle((ignored, failure) -> true);

@@ -83,6 +83,9 @@ final class ClaimHistory {
     /** Redis failed its load, which is then fenced only within its process. */
     boolean unprotected;
 
+    /** It was loaded to replace a value that was still stored. */
+    boolean refresh;
+
     /** A put fences a load only for as long as its value is stored, and this load outlasted one. */
     boolean outlastedPut;
 
@@ -225,7 +228,9 @@ final class ClaimHistory {
   /** A fill has replaced a value. */
   void checkFill(String before, String after) {
     Write put = requireNonNull(values.get(before)).put;
-    if (put != null && !requireNonNull(values.get(after)).equals(put.own)) {
+    Value value = requireNonNull(values.get(after));
+    boolean refreshesIt = value.refresh && !value.outlastedPut;
+    if (put != null && !value.equals(put.own) && !refreshesIt) {
       world.violate(Invariant.I22, "the fill of " + after + " replaced " + before);
     }
   }

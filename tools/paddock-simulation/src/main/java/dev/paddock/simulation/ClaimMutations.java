@@ -30,6 +30,18 @@ final class ClaimMutations {
             "sub(bid, 18) == record.epoch .. decimal(holder_seq, 10)",
             "#bid > 17"),
         of(
+            "refresh-restores-deleted-value",
+            "an early refresh stores although another client has deleted the value",
+            REDIS + "adopted_fill.lua",
+            "elseif deleted_early(record) then",
+            "elseif false then"),
+        of(
+            "refresh-ignores-ttl",
+            "an early refresh is granted although another process has just refreshed",
+            REDIS + "get_or_acquire.lua",
+            "ttl_left < 0 or ttl_left > window",
+            "ttl_left < 0"),
+        of(
             "hedges-do-not-double",
             "hedged loads follow each other at a fixed interval",
             "paddock-core/src/main/java/dev/paddock/internal/load/WaitPolicy.java",

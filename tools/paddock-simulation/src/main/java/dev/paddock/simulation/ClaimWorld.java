@@ -103,7 +103,22 @@ final class ClaimWorld extends FleetWorld {
     if (has(12) || has(13)) {
       builder.adaptiveWaiting(true);
     }
+    if (has(14) && has(15)) {
+      builder.earlyRefreshAt(refreshPart());
+    } else if (has(14) && has(16)) {
+      builder.earlyRefresh(10);
+    }
     apps.put(pod.client, new ClaimApp(this, pod, RawValues.build(builder)));
+  }
+
+  /** Even a value with a long TTL is due after 50 ms. */
+  private double refreshPart() {
+    return Math.min(0.5, 50.0 / (double) ttl.toMillis());
+  }
+
+  /** The most time that a value may have left when its refresh is granted. */
+  long longestWindowMillis() {
+    return (long) ((double) ttl.toMillis() * (has(15) ? 1 - refreshPart() : 0.5));
   }
 
   /** A coin that falls the same way for all processes. */
@@ -178,23 +193,26 @@ final class ClaimWorld extends FleetWorld {
     /** The connections on which a refused script was replaced by a plain DEL. */
     private final Set<String> refused = new HashSet<>();
 
-    private String before = "";
+    private final RefreshRules refreshes = new RefreshRules(ClaimWorld.this);
+    private @Nullable KeyState stateBefore;
 
     ServerWatcher() {
       super(0);
     }
 
-    private String stored(RedisRequest request) {
-      KeyState state =
-          request.keys().isEmpty()
-              ? null
-              : servers.get(0).state(StoreKey.of(request.keys().get(0)));
+    private @Nullable KeyState state(RedisRequest request) {
+      return request.keys().isEmpty()
+          ? null
+          : servers.get(0).state(StoreKey.of(request.keys().get(0)));
+    }
+
+    private static String text(@Nullable KeyState state) {
       return state == null || state.string() == null ? "" : state.string();
     }
 
     @Override
     public void before(RedisRequest request) {
-      before = stored(request);
+      stateBefore = state(request);
     }
 
     @Override
@@ -205,8 +223,10 @@ final class ClaimWorld extends FleetWorld {
       }
       String name = Texts.name(request);
       String key = Texts.text(request.keys().get(0));
-      String after = stored(request);
+      String before = text(stateBefore);
+      String after = text(state(request));
       if (error == null) {
+        refreshes.after(request, reply, stateBefore, state(request));
         hedges.computeIfAbsent(key, any -> new HedgeRules(ClaimWorld.this)).after(request, reply);
       }
       if (error != null) {

@@ -28,7 +28,8 @@ enum Invariant {
   I20("a load limit wastes no permits, starves nobody and does not deadlock"),
   I21("a minimum hold ends on time, and wakes its waiters"),
   I22("a put is sent, and no earlier write, replay or fill removes it"),
-  I23("a load is hedged only when it is overdue, by one waiter, at doubling intervals");
+  I23("a load is hedged only when it is overdue, by one waiter, at doubling intervals"),
+  I24("an adopted value is refreshed only when it is due, and a refresh undoes no delete");
 
   private final String text;
 

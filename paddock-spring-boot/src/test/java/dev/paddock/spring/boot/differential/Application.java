@@ -20,6 +20,7 @@ import java.util.SplittableRandom;
  * @param impatient whether the Redis timeout is shorter than a stall
  * @param faults what its Redis suffers, in this order
  * @param connectsEarly whether it has opened all its Redis connections before the first step
+ * @param refreshes whether, with Paddock, every hit is due for an early refresh
  */
 record Application(
     Shape shape,
@@ -35,7 +36,8 @@ record Application(
     Limit limit,
     boolean impatient,
     List<Fault> faults,
-    boolean connectsEarly) {
+    boolean connectsEarly,
+    boolean refreshes) {
 
   enum Shape {
     BLOCKING,
@@ -64,7 +66,7 @@ record Application(
     LOAD_LIMIT
   }
 
-  static Application draw(SplittableRandom random) {
+  static Application draw(SplittableRandom random, boolean refreshes) {
     List<Fault> faults = drawFaults(random);
     Shape shape =
         oneOf(random, Shape.BLOCKING, oneOf(random, Shape.values()), oneOf(random, Shape.values()));
@@ -88,7 +90,8 @@ record Application(
         oneOf(random, Limit.NONE, oneOf(random, Limit.values())),
         faults.contains(Fault.STALL) && random.nextBoolean(),
         faults,
-        random.nextBoolean());
+        random.nextBoolean(),
+        refreshes);
   }
 
   private static List<Fault> drawFaults(SplittableRandom random) {

@@ -12,6 +12,8 @@ import dev.paddock.spring.boot.differential.Application.Transactions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
@@ -85,6 +87,12 @@ record Beans(
             "paddock.command-timeout=" + (application.healthy() ? Waits.LIMIT : timeout),
             "paddock.connect-timeout=" + Waits.LIMIT,
             "paddock.defaults.max-load-time=" + Waits.LIMIT.multipliedBy(5))
+        .and(
+            IntStream.range(0, application.refreshes() ? Schedule.MAX_SCENES : 0)
+                .mapToObj(scene -> "paddock.caches.cache" + scene)
+                .flatMap(
+                    cache ->
+                        Stream.of(cache + ".time-to-live=1h", cache + ".early-refresh-at=1e-9")))
         .and(
             switch (application.limit()) {
               case NONE -> List.of();

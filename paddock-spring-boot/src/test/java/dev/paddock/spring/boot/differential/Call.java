@@ -34,6 +34,10 @@ final class Call {
 
   volatile @Nullable String answer;
   volatile @Nullable Throwable thrown;
+
+  /** Whether its load was an early refresh. */
+  volatile boolean refreshed;
+
   volatile boolean cancelled;
   volatile boolean hung;
 

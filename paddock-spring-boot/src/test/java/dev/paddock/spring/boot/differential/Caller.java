@@ -128,6 +128,8 @@ final class Caller {
 
   private @Nullable String load() {
     call.loadStart = history.log(call.name + " starts its load");
+    call.refreshed =
+        history.application.refreshes() && history.application.healthy() && node.holds(call.action);
     try {
       call.version = database.query(node.jdbc, call.action);
       atGate = true;

@@ -26,11 +26,11 @@ final class Comparison {
   private final @Nullable BoundedWait bound;
 
   /** With a bound, the held loads hang once, which takes seconds. */
-  Comparison(long seed, @Nullable BoundedWait bound) {
+  Comparison(long seed, boolean refreshes, @Nullable BoundedWait bound) {
     this.bound = bound;
     SplittableRandom random = new SplittableRandom(seed);
     this.seed = seed;
-    this.application = Application.draw(random.split());
+    this.application = Application.draw(random.split(), refreshes);
     this.schedule = Schedule.draw(random.split(), application);
     this.control = new History(application, false);
     this.adopted = new History(application, true);
@@ -47,6 +47,11 @@ final class Comparison {
     if (!violations.isEmpty()) {
       throw new AssertionError(report(violations));
     }
+  }
+
+  /** Whether a call loaded a value that was cached. */
+  boolean refreshed() {
+    return adopted.calls.stream().anyMatch(call -> call.refreshed);
   }
 
   private List<String> violations() {

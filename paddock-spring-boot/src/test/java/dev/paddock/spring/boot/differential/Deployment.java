@@ -89,7 +89,9 @@ final class Deployment implements AutoCloseable {
   }
 
   boolean holds(String key) {
-    return primary.console().text("EXISTS", key).equals("1");
+    try (var connection = primary.connect()) {
+      return connection.text("EXISTS", key).equals("1");
+    }
   }
 
   List<History.LeaseRecord> records() {

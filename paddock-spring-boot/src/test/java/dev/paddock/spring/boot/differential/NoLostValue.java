@@ -22,7 +22,10 @@ final class NoLostValue implements Invariant {
 
   static Optional<String> check(History history, Call read) {
     Ordering order = new Ordering(history);
-    boolean missed = read.is(Kind.AUDIT) ? read.answer == null : read.loaded();
+    // Under faults, nobody can ask Redis whether a load is a refresh.
+    boolean mayRefresh = history.application.refreshes() && !history.application.healthy();
+    boolean missed =
+        read.is(Kind.AUDIT) ? read.answer == null : read.loaded() && !read.refreshed && !mayRefresh;
     if (!missed || !read.answered() || read.action.isAbsent() || order.sawError(read)) {
       return Optional.empty();
     }

@@ -80,6 +80,11 @@ final class Node implements AutoCloseable {
         .get(action.key(), String.class);
   }
 
+  /** Asks Redis itself, from any thread. */
+  boolean holds(Action action) {
+    return redis.holds(action.redisKey());
+  }
+
   /** Returns what the cached method answers without loading, or null. It stores nothing. */
   @Nullable String readWithoutLoading(Action action) {
     Request request =

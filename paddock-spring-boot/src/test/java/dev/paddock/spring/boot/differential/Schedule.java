@@ -11,10 +11,11 @@ import java.util.stream.Collectors;
 
 /** The steps of a run: several scenes, each on a cache of its own. */
 record Schedule(List<Step> steps) {
+  static final int MAX_SCENES = 5;
 
   static Schedule draw(SplittableRandom random, Application application) {
     List<Step> steps = new ArrayList<>();
-    int scenes = application.healthy() ? 5 : application.faults().size() + 1;
+    int scenes = application.healthy() ? MAX_SCENES : application.faults().size() + 1;
     for (int number = 0; number < scenes; number++) {
       Scene scene = new Scene(random, application, "cache" + number, steps);
       if (number < application.faults().size()) {

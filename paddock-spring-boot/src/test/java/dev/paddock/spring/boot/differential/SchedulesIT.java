@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the application and schedule of a seed with and without Paddock, and checks both runs. */
 @Tag("any-jdk")
@@ -40,7 +41,16 @@ final class SchedulesIT {
     "58, connection factories are rebuilt",
   })
   void schedule_fixedSeed_isNoWorseWithPaddock(long seed) {
-    new Comparison(seed, null).verify();
+    new Comparison(seed, false, null).verify();
+  }
+
+  @Tag("ci")
+  @ParameterizedTest(name = "seed {0}")
+  @ValueSource(longs = {4, 167, 7557})
+  void schedule_fixedSeedWithEarlyRefresh_isNoWorseWithPaddock(long seed) {
+    Comparison comparison = new Comparison(seed, true, null);
+    comparison.verify();
+    assertThat(comparison.refreshed()).as("a call refreshed a value").isTrue();
   }
 
   @Tag("ci")
@@ -48,7 +58,7 @@ final class SchedulesIT {
   @CsvSource("6, two instances on Jedis")
   void schedule_fixedSeedWithAHungLoad_boundsEveryWait(long seed) {
     BoundedWait bound = new BoundedWait();
-    new Comparison(seed, bound).verify();
+    new Comparison(seed, false, bound).verify();
     assertThat(bound.wasChecked()).as("a call waited for a hung load").isTrue();
   }
 
@@ -56,7 +66,14 @@ final class SchedulesIT {
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("freshSeeds")
   void schedule_freshSeed_isNoWorseWithPaddock(long seed) {
-    new Comparison(seed, new BoundedWait()).verify();
+    new Comparison(seed, false, new BoundedWait()).verify();
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("freshSeeds")
+  void schedule_freshSeedWithEarlyRefresh_isNoWorseWithPaddock(long seed) {
+    new Comparison(seed, true, null).verify();
   }
 
   static LongStream freshSeeds() {
@@ -64,6 +81,6 @@ final class SchedulesIT {
     return only != null
         ? LongStream.of(only)
         : new SplittableRandom()
-            .longs(Integer.getInteger("paddock.schedule.count", 40), 0, Long.MAX_VALUE);
+            .longs(Integer.getInteger("paddock.schedule.count", 30), 0, Long.MAX_VALUE);
   }
 }

@@ -1,0 +1,52 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.testkit.KeyState;
+import dev.paddock.testkit.RedisRequest;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** When an adopted value may be refreshed early, and when that refresh may be stored (I24). */
+final class RefreshRules {
+  private final ClaimWorld world;
+
+  /** By the owner of a refresh, when the value that it replaces would have expired. */
+  private final Map<String, Long> expiries = new HashMap<>();
+
+  RefreshRules(ClaimWorld world) {
+    this.world = world;
+  }
+
+  void after(
+      RedisRequest request,
+      @Nullable Object reply,
+      @Nullable KeyState before,
+      @Nullable KeyState after) {
+    String name = Texts.name(request);
+    long now = world.server().clockMillis();
+    if (name.equals("GET_OR_ACQUIRE")
+        && before != null
+        && Texts.words(reply).get(0).equals("STALE_GRANTED")) {
+      expiries.put(owner(request), now + before.ttlMillis());
+      if (before.ttlMillis() > world.longestWindowMillis() + 1) {
+        world.violate(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
+      }
+    } else if (name.equals("ADOPTED_REVOKE")) {
+      // A load's own eviction does not keep it from storing.
+      expiries.remove(owner(request));
+    } else if (name.equals("ADOPTED_FILL") && before == null && after != null) {
+      long early = expiries.getOrDefault(owner(request), now) - now;
+      if (early > 1 && !world.plan.has(Kind.SERVER_STEP)) {
+        world.violate(Invariant.I24, "a refresh restored a value that had " + early + " ms left");
+      }
+    }
+  }
+
+  private static String owner(RedisRequest request) {
+    return Texts.arg(request, 0).substring(0, 32);
+  }
+}
