@@ -10,6 +10,13 @@ module dev.paddock.core {
       dev.paddock.redis;
   exports dev.paddock.internal.aside to
       dev.paddock.spring.boot;
+  exports dev.paddock.internal.async to
+      dev.paddock.etcd,
+      dev.paddock.jdbc,
+      dev.paddock.redis,
+      dev.paddock.redis.lettuce,
+      dev.paddock.spring.boot,
+      dev.paddock.zookeeper;
   exports dev.paddock.internal.claim to
       dev.paddock.redis,
       dev.paddock.spring.boot;

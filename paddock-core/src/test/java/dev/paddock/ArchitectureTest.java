@@ -320,7 +320,7 @@ final class ArchitectureTest {
         .layer("lease")
         .definedBy(base + ".lease")
         .layer("base")
-        .definedBy(base, base + ".claim")
+        .definedBy(base, base + ".async", base + ".claim")
         .whereLayer("cache")
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("lease")

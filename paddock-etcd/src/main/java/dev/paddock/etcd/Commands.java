@@ -4,6 +4,7 @@
  */
 package dev.paddock.etcd;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import io.etcd.jetcd.Client;
 import java.time.Duration;
@@ -104,7 +105,7 @@ final class Commands {
       sent.whenComplete(
           (reply, error) -> {
             if (error != null) {
-              onError(member, Failures.unwrap(error), failoversLeft);
+              onError(member, Completions.unwrapAll(error), failoversLeft);
               return;
             }
             if (!result.isDone()) {

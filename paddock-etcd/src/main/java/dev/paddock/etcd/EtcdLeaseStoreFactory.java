@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
@@ -75,7 +76,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
       throw unreachable(options, null);
     } catch (ExecutionException e) {
       store.close();
-      Throwable cause = Failures.unwrap(e).getCause();
+      Throwable cause = Completions.unwrapAll(e).getCause();
       if (cause == null || (Failures.isUnavailable(cause) && Failures.tlsCause(cause) == null)) {
         throw unreachable(options, cause);
       }

@@ -5,13 +5,12 @@
 package dev.paddock.etcd;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
 import io.etcd.jetcd.common.exception.ErrorCode;
 import io.etcd.jetcd.common.exception.EtcdException;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -30,15 +29,6 @@ final class Failures {
 
   private Failures() {}
 
-  static Throwable unwrap(Throwable error) {
-    Throwable inner = error;
-    while ((inner instanceof CompletionException || inner instanceof ExecutionException)
-        && inner.getCause() != null) {
-      inner = inner.getCause();
-    }
-    return inner;
-  }
-
   private static String code(Throwable error) {
     // jetcd passes some errors of gRPC on as they are.
     return error instanceof EtcdException known
@@ -48,13 +38,13 @@ final class Failures {
 
   /** Whether the server says that there is no such etcd lease. */
   static boolean isNotFound(Throwable error) {
-    return code(unwrap(error)).equals(ErrorCode.NOT_FOUND.name());
+    return code(Completions.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
   }
 
   static String message(Throwable error) {
     Throwable tls = tlsCause(error);
     return tls == null
-        ? String.valueOf(unwrap(error).getMessage())
+        ? String.valueOf(Completions.unwrapAll(error).getMessage())
         : "TLS failed ("
             + tls.getMessage()
             + "); check the certificates, the trust store and the URI scheme";
@@ -97,7 +87,7 @@ final class Failures {
   }
 
   static StoreException of(String operation, String name, Throwable error) {
-    Throwable cause = unwrap(error);
+    Throwable cause = Completions.unwrapAll(error);
     if (cause instanceof StoreException known) {
       return known;
     }

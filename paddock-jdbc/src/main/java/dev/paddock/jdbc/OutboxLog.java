@@ -4,9 +4,9 @@
  */
 package dev.paddock.jdbc;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -34,8 +34,7 @@ final class OutboxLog {
   }
 
   static String describe(Throwable error) {
-    Throwable cause =
-        error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+    Throwable cause = Completions.unwrap(error);
     // A driver's message can contain the JDBC URL, and with it a password.
     return String.valueOf(cause).replaceAll("jdbc:\\S+", "<url>");
   }

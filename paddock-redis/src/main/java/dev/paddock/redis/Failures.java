@@ -5,8 +5,6 @@
 package dev.paddock.redis;
 
 import dev.paddock.StoreException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 
 /** Turns what went wrong into a {@link StoreException} that says whether it may have happened. */
@@ -48,16 +46,6 @@ final class Failures {
 
   static boolean isNoRight(Throwable error) {
     return error instanceof RedisReplyException && NO_RIGHT.matcher(text(error)).find();
-  }
-
-  /** Peels off what stages wrap around a failure. */
-  static Throwable unwrap(Throwable error) {
-    Throwable inner = error;
-    while ((inner instanceof CompletionException || inner instanceof ExecutionException)
-        && inner.getCause() != null) {
-      inner = inner.getCause();
-    }
-    return inner;
   }
 
   static StoreException of(String operation, Object key, Throwable error) {

@@ -7,6 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.internal.ClusterReply;
 import dev.paddock.spi.Environment;
 import java.nio.ByteBuffer;
@@ -48,7 +49,7 @@ final class NotificationRelay {
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
-                failed(channel, Failures.unwrap(error));
+                failed(channel, Completions.unwrapAll(error));
               }
             });
   }

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
@@ -194,7 +195,7 @@ public final class RedisFillStore implements FillStore {
           .get(i)
           .whenComplete(
               (bytes, error) -> {
-                if (error != null && Failures.isNoRight(Failures.unwrap(error))) {
+                if (error != null && Failures.isNoRight(Completions.unwrapAll(error))) {
                   // A user who was given the rights for single reads has no MGET.
                   readInto(reading, false);
                 } else {
@@ -229,7 +230,7 @@ public final class RedisFillStore implements FillStore {
         complete(bytes == null ? ReadReply.MISSING : form.decode(bytes));
         return;
       }
-      Throwable cause = Failures.unwrap(error);
+      Throwable cause = Completions.unwrapAll(error);
       if (Failures.isWrongType(cause)) {
         complete(new ReadReply.Unreadable("another type of key"));
       } else {

@@ -10,6 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExpiry;
@@ -218,7 +219,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
         (count, error) -> {
           if (error != null) {
             result.completeExceptionally(
-                Failures.of(operation, "the lease " + name, Failures.unwrap(error)));
+                Failures.of(operation, "the lease " + name, Completions.unwrapAll(error)));
           } else if (count >= acks && server.equals(transport.nodeOf(key))) {
             result.complete(reply);
           } else {
@@ -307,7 +308,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
         .whenComplete(
             (reply, error) -> {
               if (error != null) {
-                result.completeExceptionally(Failures.unwrap(error));
+                result.completeExceptionally(Completions.unwrapAll(error));
                 return;
               }
               long left =

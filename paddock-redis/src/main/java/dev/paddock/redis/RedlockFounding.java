@@ -6,6 +6,7 @@ package dev.paddock.redis;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.RedlockReplies.Counters;
 import dev.paddock.redis.RedlockReplies.Readmit;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
@@ -60,7 +61,7 @@ final class RedlockFounding {
         (value, error) -> {
           try {
             if (error != null) {
-              result.completeExceptionally(Failures.unwrap(error));
+              result.completeExceptionally(Completions.unwrapAll(error));
             } else {
               then.accept(value);
             }

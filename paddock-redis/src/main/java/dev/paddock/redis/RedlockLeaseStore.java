@@ -11,6 +11,7 @@ import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.RedlockReplies.Inspection;
 import dev.paddock.redis.RedlockReplies.Standing;
 import dev.paddock.spi.Environment;
@@ -274,7 +275,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       // The stage has a time-out of its own, whose message says more.
       return stage.get(patience.plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      Throwable cause = Failures.unwrap(e);
+      Throwable cause = Completions.unwrapAll(e);
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {

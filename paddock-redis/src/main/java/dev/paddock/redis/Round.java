@@ -6,6 +6,7 @@ package dev.paddock.redis;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import java.util.Arrays;
 import java.util.Collection;
@@ -91,7 +92,7 @@ final class Round<T> {
     taker.answered(
         server,
         reply,
-        error == null ? null : Failures.of("a request", server, Failures.unwrap(error)));
+        error == null ? null : Failures.of("a request", server, Completions.unwrapAll(error)));
   }
 
   private void timeIsUp() {

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -97,7 +98,7 @@ final class ScriptCaller {
             result.complete(value);
             return;
           }
-          Throwable cause = Failures.unwrap(error);
+          Throwable cause = Completions.unwrapAll(error);
           if (!whole && Failures.isNoScript(cause)) {
             send(script, operation, shown, keys, args, true, reading, result);
           } else {

@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
@@ -36,7 +37,7 @@ final class StoreOpening {
     try {
       return opening.get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      Throwable cause = Failures.unwrap(e);
+      Throwable cause = Completions.unwrapAll(e);
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {
@@ -99,7 +100,7 @@ final class StoreOpening {
           deadline.cancel();
           try {
             if (error != null) {
-              throw Failures.opening(Failures.unwrap(error));
+              throw Failures.opening(Completions.unwrapAll(error));
             }
             if (micros == null || micros < 0) {
               throw new StoreException(

@@ -5,28 +5,20 @@
 package dev.paddock.zookeeper;
 
 import dev.paddock.StoreException;
-import java.util.concurrent.CompletionException;
+import dev.paddock.internal.async.Completions;
 import org.apache.zookeeper.KeeperException;
 
 /** Turns what went wrong into a {@link StoreException} that says whether it may have happened. */
 final class Failures {
   private Failures() {}
 
-  static Throwable unwrap(Throwable error) {
-    Throwable inner = error;
-    while (inner instanceof CompletionException && inner.getCause() != null) {
-      inner = inner.getCause();
-    }
-    return inner;
-  }
-
   /** Whether a server answered with this code. */
   static boolean is(Throwable error, KeeperException.Code code) {
-    return unwrap(error) instanceof KeeperException known && known.code() == code;
+    return Completions.unwrap(error) instanceof KeeperException known && known.code() == code;
   }
 
   static StoreException of(String operation, String name, Throwable error) {
-    Throwable cause = unwrap(error);
+    Throwable cause = Completions.unwrap(error);
     if (cause instanceof StoreException known) {
       return known;
     }

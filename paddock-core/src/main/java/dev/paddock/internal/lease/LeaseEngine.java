@@ -19,6 +19,7 @@ import dev.paddock.internal.Deadlines;
 import dev.paddock.internal.Events;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseRequest;
@@ -32,7 +33,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -267,7 +267,7 @@ public final class LeaseEngine {
                   boolean taken =
                       error == null
                           ? result.complete(lease)
-                          : result.completeExceptionally(unwrapped(error));
+                          : result.completeExceptionally(Completions.unwrap(error));
                   if (!taken && lease != null) {
                     lease.ifPresent(LeaseEngine::giveBack);
                   }
@@ -279,14 +279,6 @@ public final class LeaseEngine {
           }
         });
     return result;
-  }
-
-  static Throwable unwrapped(Throwable error) {
-    Throwable cause = error;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 
   /** A call to acquire that is under way. */

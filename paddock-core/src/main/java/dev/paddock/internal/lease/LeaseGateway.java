@@ -9,8 +9,8 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.Deadlines;
 import dev.paddock.internal.Events;
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.LeaseStore;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -122,10 +122,7 @@ final class LeaseGateway {
   }
 
   private static StoreException asStoreException(String operation, String name, Throwable error) {
-    Throwable cause = error;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = Completions.unwrap(error);
     return cause instanceof StoreException known
         ? known
         : new StoreException(operation + " of the lease " + name + " failed", cause, true);

@@ -12,6 +12,7 @@ import dev.paddock.LeaseOutcome;
 import dev.paddock.LeaseRun;
 import dev.paddock.LeaseTimeoutException;
 import dev.paddock.LeaseWork;
+import dev.paddock.internal.async.Completions;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -155,7 +156,7 @@ public final class LeasedWork {
     acquiring.whenComplete(
         (acquired, error) -> {
           if (error != null) {
-            result.completeExceptionally(LeaseEngine.unwrapped(error));
+            result.completeExceptionally(Completions.unwrap(error));
           } else if (acquired.isPresent()) {
             runUnder(acquired.get(), options, work, result);
           } else if (must) {
@@ -193,7 +194,7 @@ public final class LeasedWork {
                   if (error == null) {
                     result.complete(new LeaseRun<>(true, value, outcome));
                   } else {
-                    result.completeExceptionally(LeaseEngine.unwrapped(error));
+                    result.completeExceptionally(Completions.unwrap(error));
                   }
                 }));
   }

@@ -9,6 +9,7 @@ import dev.paddock.AsyncLoader;
 import dev.paddock.BulkContext;
 import dev.paddock.BulkLoader;
 import dev.paddock.LoadContext;
+import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.limit.Permit;
 import dev.paddock.spi.Environment;

@@ -8,6 +8,7 @@ import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
+import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.LoadLimiter;

@@ -9,6 +9,7 @@ import dev.paddock.BulkLoader;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
+import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;

@@ -10,6 +10,8 @@ import dev.paddock.AsyncLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.internal.Limits;
+import dev.paddock.internal.async.CallerContext;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.Permit;
@@ -17,9 +19,7 @@ import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -126,7 +126,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
               if (error == null) {
                 end(result, null);
               } else {
-                end(null, unwrapped(error));
+                end(null, Completions.unwrapAll(error));
               }
             });
       } else if (loader instanceof ClaimCall.Handover) {
@@ -147,15 +147,6 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     givenUp = true;
     failure = new CancellationException("all callers left before the load started");
     onEnd.accept(this);
-  }
-
-  private static Throwable unwrapped(Throwable error) {
-    Throwable cause = error;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
   }
 
   private void end(@Nullable V result, @Nullable Throwable error) {

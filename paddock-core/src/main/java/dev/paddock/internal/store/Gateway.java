@@ -9,6 +9,7 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.Deadlines;
 import dev.paddock.internal.Events;
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.ReadReply;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
@@ -346,10 +346,7 @@ public final class Gateway {
   }
 
   private static StoreException asStoreException(String operation, StoreKey key, Throwable error) {
-    Throwable cause = error;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = Completions.unwrap(error);
     return cause instanceof StoreException known
         ? known
         : new StoreException(operation + " of " + key + " failed", cause, true);

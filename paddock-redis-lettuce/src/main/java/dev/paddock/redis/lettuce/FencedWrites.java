@@ -7,12 +7,12 @@ package dev.paddock.redis.lettuce;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.FenceOutcome;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.FencedWrite;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.async.RedisScriptingAsyncCommands;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +47,7 @@ public final class FencedWrites {
       FencedWrite write,
       @Nullable List<byte[]> reply,
       @Nullable Throwable error) {
-    Throwable cause = cause(error);
+    Throwable cause = error == null ? null : Completions.unwrap(error);
     if (cause != null || reply == null) {
       result.completeExceptionally(
           cause != null ? cause : new IllegalStateException("the script answered nothing"));
@@ -58,11 +58,5 @@ public final class FencedWrites {
     } catch (RuntimeException e) {
       result.completeExceptionally(e);
     }
-  }
-
-  private static @Nullable Throwable cause(@Nullable Throwable error) {
-    return error instanceof CompletionException && error.getCause() != null
-        ? error.getCause()
-        : error;
   }
 }

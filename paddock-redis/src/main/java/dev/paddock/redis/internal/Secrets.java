@@ -4,14 +4,13 @@
  */
 package dev.paddock.redis.internal;
 
+import dev.paddock.internal.async.Completions;
 import java.net.ConnectException;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,11 +66,7 @@ public final class Secrets {
    *     nobody listens
    */
   public String summary(Throwable thrown) {
-    Throwable failed = thrown;
-    while ((failed instanceof CompletionException || failed instanceof ExecutionException)
-        && failed.getCause() != null) {
-      failed = failed.getCause();
-    }
+    Throwable failed = Completions.unwrapAll(thrown);
     String message = failed.getMessage();
     if (failed instanceof ConnectException
         && message != null

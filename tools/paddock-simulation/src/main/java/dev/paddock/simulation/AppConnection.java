@@ -8,6 +8,7 @@ import static dev.paddock.simulation.Texts.text;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
@@ -17,7 +18,6 @@ import dev.paddock.spi.Environment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
@@ -105,8 +105,7 @@ final class AppConnection extends RedisDeleter {
 
   @Override
   protected boolean isOutage(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    return !(cause instanceof RedisReplyException);
+    return !(Completions.unwrap(failure) instanceof RedisReplyException);
   }
 
   @Override

@@ -2,11 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load;
+package dev.paddock.internal.async;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +19,8 @@ public final class CallerContext {
   private static final ThreadLocal<@Nullable Runnable> TASK = new ThreadLocal<>();
 
   private final @Nullable Runnable decorated;
+  private final Thread caller = Thread.currentThread();
+  private volatile @Nullable Thread inside;
 
   private CallerContext(@Nullable Runnable decorated) {
     this.decorated = decorated;
@@ -40,7 +44,7 @@ public final class CallerContext {
   }
 
   /** Runs a task in this context, or reports why the decorator did not run it. */
-  void run(Runnable task, Consumer<Throwable> notRun) {
+  public void run(Runnable task, Consumer<Throwable> notRun) {
     if (decorated == null) {
       task.run();
       return;
@@ -58,5 +62,49 @@ public final class CallerContext {
       TASK.remove();
       notRun.accept(e);
     }
+  }
+
+  /**
+   * Returns a task's result from within this context. Decorators usually clear the context
+   * afterwards, so none runs on a thread that has it already.
+   */
+  public <T extends @Nullable Object> T call(Supplier<T> task) {
+    Thread thread = Thread.currentThread();
+    if (decorated == null || thread.equals(caller) || thread.equals(inside)) {
+      return task.get();
+    }
+    AtomicReference<Supplier<T>> result = new AtomicReference<>();
+    inside = thread;
+    try {
+      run(
+          () -> {
+            try {
+              T value = task.get();
+              result.set(() -> value);
+            } catch (RuntimeException e) {
+              result.set(
+                  () -> {
+                    throw e;
+                  });
+            }
+          },
+          notRun ->
+              result.set(
+                  () -> {
+                    throw unchecked(notRun);
+                  }));
+    } finally {
+      inside = null;
+    }
+    return requireNonNull(result.get(), "the taskDecorator swallowed an error").get();
+  }
+
+  private static RuntimeException unchecked(Throwable failure) {
+    if (failure instanceof Error error) {
+      throw error;
+    }
+    return failure instanceof RuntimeException runtime
+        ? runtime
+        : new IllegalStateException(failure);
   }
 }

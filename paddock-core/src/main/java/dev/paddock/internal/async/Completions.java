@@ -1,0 +1,26 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.async;
+
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+
+/** Finds the original failure inside the exceptions that futures wrap around it. */
+public final class Completions {
+  private Completions() {}
+
+  /** Strips the wrappers of dependent stages. */
+  public static Throwable unwrap(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof CompletionException && cause != null ? unwrap(cause) : failure;
+  }
+
+  /** Also strips the wrapper of {@code Future.get}. */
+  public static Throwable unwrapAll(Throwable failure) {
+    Throwable inner = unwrap(failure);
+    Throwable cause = inner.getCause();
+    return inner instanceof ExecutionException && cause != null ? unwrapAll(cause) : inner;
+  }
+}
