@@ -61,11 +61,22 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
+    if (unreadable != null) {
+      cache.events().unreadable(storeKey(key), "the application's cache could not read it");
+    }
+    return enter(key, blocking, unreadable, claimant);
+  }
+
+  @Override
+  public Claim claimInPlaceOf(byte[] key, byte[] outdated, Claimant claimant) {
+    return enter(key, true, outdated, claimant);
+  }
+
+  private Claim enter(byte[] key, boolean blocking, byte @Nullable [] replaced, Claimant claimant) {
     GrantObserver observer = refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
     ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
-    if (unreadable != null) {
-      call.broken = RawValues.seen(unreadable);
-      cache.events().unreadable(call.storeKey, "the application's cache could not read it");
+    if (replaced != null) {
+      call.broken = RawValues.seen(replaced);
     }
     if (admit(call)) {
       flights.enter(List.of(call), false);

@@ -5,6 +5,7 @@
 package dev.paddock.internal.aside;
 
 import dev.paddock.Cache;
+import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
@@ -86,6 +87,11 @@ public interface AsideKey<V> {
   }
 
   Claimant claimant();
+
+  /** Runs the loader, inside a span if calls are traced. */
+  default <E extends Exception> @Nullable V load(ValueLoader<? extends V, E> loader) throws E {
+    return loader.load();
+  }
 
   /** The TTL with which a value is stored if the caller asks for the given one. */
   default @Nullable Duration timeToLive(@Nullable Duration requested) {

@@ -39,6 +39,7 @@ final class AsideRead<V, E extends Exception> {
   private final CacheConfiguration<?, ?> config;
   private final @Nullable Duration timeToLive;
   private final ValueLoader<? extends V, E> loader;
+  private final Class<?> callSite;
 
   /** Whether Redis is of no use for this key, so that only this process shares its load. */
   private boolean inProcess;
@@ -55,7 +56,8 @@ final class AsideRead<V, E extends Exception> {
     this.coordinator = Coordinator.of(engine);
     this.config = engine.configuration();
     this.timeToLive = key.timeToLive(timeToLive);
-    this.loader = loader;
+    this.loader = () -> key.load(loader);
+    this.callSite = loader.getClass();
   }
 
   @Nullable V get() throws E {
@@ -81,7 +83,7 @@ final class AsideRead<V, E extends Exception> {
 
   private boolean isDue(Refreshes refreshes) {
     return !key.isLoadingHere()
-        && refreshes.isDue(key.engineKey(), loader.getClass(), key.isInTransaction());
+        && refreshes.isDue(key.engineKey(), callSite, key.isInTransaction());
   }
 
   /** Without Paddock this call would have hit, so nothing that goes wrong here reaches it. */
@@ -189,12 +191,13 @@ final class AsideRead<V, E extends Exception> {
   private Claimant claimant(int awaitedLoads) {
     Claimant caller = key.claimant();
     return new Claimant(
-        loader.getClass(),
+        callSite,
         caller.holdsConnection(),
         caller.waitedNanos(),
         awaitedLoads,
         awaitedLoads >= ATTEMPTS,
-        caller.holdsLock());
+        caller.holdsLock(),
+        caller.observer());
   }
 
   /** An interrupt withdraws the claim, and the thread keeps its flag. */

@@ -32,6 +32,9 @@ public interface Coordinator {
    */
   Claim claim(byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant);
 
+  /** As {@link #claim} for a blocking caller, whose fill may replace bytes that are of no use. */
+  Claim claimInPlaceOf(byte[] key, byte[] outdated, Claimant claimant);
+
   /**
    * Claims a key that the caller could not read. It shares a load with the other such claims of
    * this process, and sends nothing to the store. Its fill is at best {@link

@@ -35,6 +35,9 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Whether a fill may still be stored, as far as this process knows. */
   boolean isStorable();
 
+  /** Whether the load has no lease because the store failed or was not asked. */
+  boolean isDegraded();
+
   /** Loads that start in this scope count as nested, and share this load's permit. */
   Executor scope();
 

@@ -78,6 +78,11 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
+  public boolean isDegraded() {
+    return attempt.storeFailed;
+  }
+
+  @Override
   public Executor scope() {
     return scope;
   }

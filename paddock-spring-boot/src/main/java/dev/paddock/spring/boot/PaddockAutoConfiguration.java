@@ -22,6 +22,7 @@ import dev.paddock.spring.boot.internal.adopt.BootManagers;
 import dev.paddock.spring.boot.internal.adopt.TemplateAsides;
 import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.intercept.ForeignManagerProcessor;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.intercept.ShutdownReplay;
@@ -124,6 +125,13 @@ public final class PaddockAutoConfiguration {
     return new CacheInterceptorProcessor(beans);
   }
 
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ForeignManagerProcessor paddockForeignManagerProcessor(
+      BeanFactory beans, Environment environment) {
+    return new ForeignManagerProcessor(beans, environment);
+  }
+
   @Bean(Protection.BEAN_NAME)
   Protection paddockProtection(
       ConfigurableListableBeanFactory beans,
@@ -146,7 +154,7 @@ public final class PaddockAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean(CacheAsideFactory.class)
   TemplateAsides paddockCacheAsideFactory(Protection protection) {
-    return new TemplateAsides(protection.adoption());
+    return new TemplateAsides(protection.adoption(), protection::captureTrace);
   }
 
   @Bean

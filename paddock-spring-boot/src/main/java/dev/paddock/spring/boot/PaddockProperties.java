@@ -415,6 +415,12 @@ public final class PaddockProperties {
      */
     private @Nullable Boolean adopt;
 
+    /**
+     * Protect a shared cache that has no RedisCache behind it, such as a home-made one or
+     * Redisson's: false by default.
+     */
+    private @Nullable Boolean coordinate;
+
     /** Refresh on a background thread instead of a caller's: false by default. */
     private @Nullable Boolean backgroundRefresh;
 
@@ -744,6 +750,16 @@ public final class PaddockProperties {
     /** Sets {@code adopt}. */
     public void setAdopt(@Nullable Boolean adopt) {
       this.adopt = adopt;
+    }
+
+    /** Returns {@code coordinate}, or null if it is not set. */
+    public @Nullable Boolean getCoordinate() {
+      return coordinate;
+    }
+
+    /** Sets {@code coordinate}. */
+    public void setCoordinate(@Nullable Boolean coordinate) {
+      this.coordinate = coordinate;
     }
 
     /** Returns {@code background-refresh}, or null if it is not set. */

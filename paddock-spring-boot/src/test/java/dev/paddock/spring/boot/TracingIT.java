@@ -13,6 +13,7 @@ import brave.handler.MutableSpan;
 import brave.handler.SpanHandler;
 import brave.propagation.ThreadLocalCurrentTraceContext;
 import brave.propagation.TraceContext;
+import dev.paddock.CacheAside;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.observation.Observation;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.data.redis.core.StringRedisTemplate;
 import reactor.core.publisher.Mono;
 
 /** Spans of loads and waits, as Brave reports them. */
@@ -202,6 +204,30 @@ final class TracingIT {
           .extracting(span -> Map.copyOf(span.tags()))
           .containsOnly(Map.of("cache", "books", "end", "answered"));
     }
+  }
+
+  @Test
+  void cacheAside_hasTheSameSpans() {
+    Instance instance = instance(Instance.ADOPTED);
+    CacheAside<String, String> tokens =
+        instance
+            .context
+            .getBean(CacheAsideFactory.class)
+            .create("tokens", instance.context.getBean(StringRedisTemplate.class));
+    HeldQuery query = new HeldQuery(TracingIT::query);
+    Supplier<String> read = () -> tokens.get(id, query::get);
+    var first = later(() -> observe("first", read));
+    query.awaitRuns(1);
+    var second = later(() -> observe("second", read));
+    Instance.awaitWaiters(1, instance);
+    query.release();
+    first.join();
+    second.join();
+    observe("hit", read);
+    Instance.eventually(() -> tree().size() >= 3);
+
+    assertThat(tree()).containsOnly("first > load", "load > query", "second > wait for");
+    assertThat(SPANS.toString()).doesNotContain(id);
   }
 
   /** A publisher that, like WebClient, takes its parent from the subscriber's context. */

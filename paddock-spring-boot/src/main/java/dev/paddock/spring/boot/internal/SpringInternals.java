@@ -100,6 +100,13 @@ public final class SpringInternals {
         .toList();
   }
 
+  /** Gives an instance of a subclass the same field values as the source. */
+  public static void copyFields(Object source, Object copy) throws IllegalAccessException {
+    for (Field field : ACCESSIBLE.get(source.getClass())) {
+      field.set(copy, field.get(source));
+    }
+  }
+
   /** Returns the object behind any AOP proxies that have a fixed target. */
   public static Object unproxied(Object object) {
     Object target = AopProxyUtils.getSingletonTarget(object);

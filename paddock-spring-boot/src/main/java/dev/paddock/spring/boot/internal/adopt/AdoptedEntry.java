@@ -7,9 +7,6 @@ package dev.paddock.spring.boot.internal.adopt;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.FillTimeoutException;
-import dev.paddock.LoadFailedException;
-import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
@@ -21,10 +18,7 @@ import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -109,13 +103,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     if (inProcess) {
       return read.cache().coordinator().claimInProcess(read.key(), blocking, claimant);
     }
-    return read.cache()
-        .coordinator()
-        .claim(
-            read.writer().engineKey(read.key()),
-            blocking,
-            isUnambiguous() ? unreadable : null,
-            claimant);
+    return read.cache().coordinator().claim(read.key(), blocking, unreadable, claimant);
   }
 
   @Override
@@ -142,13 +130,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     load = mine;
     Throwable failure = null;
     try {
-      Cache.ValueWrapper found = isUnambiguous() || timedOut ? null : readAgain();
-      if (found == null) {
-        return loader.get();
-      }
-      // The engine cannot see a custom writer's values, so it grants loads of keys that have one.
-      mine.announce();
-      return found.get();
+      return loader.get();
     } catch (Throwable e) {
       failure = e;
       throw e;
@@ -221,59 +203,19 @@ public final class AdoptedEntry implements ProtectedEntry {
         .thenCompose(ignored -> loaded);
   }
 
-  private Cache.@Nullable ValueWrapper readAgain() {
-    byte[] value;
-    try {
-      value = read.readAgain();
-    } catch (RuntimeException e) {
-      // The application's own read was a miss, and that stands.
-      return null;
-    }
-    return value == null || Arrays.equals(value, unreadable) ? null : decoder.apply(value);
-  }
-
   private @Nullable Object answer(CompletableFuture<Claim.Answer> ended) {
-    Claim.Answer answer;
-    try {
-      answer = ended.join();
-    } catch (CompletionException | CancellationException e) {
-      throw translate(Workers.unwrap(e));
+    Cache.ValueWrapper found = decoder.apply(ClaimAnswers.bytes(ended, read.cache()));
+    if (found == null) {
+      throw new UnstoredResult(null);
     }
-    if (answer instanceof Claim.Value value) {
-      Cache.ValueWrapper found = isUnambiguous() ? decoder.apply(value.bytes()) : readAgain();
-      if (found != null) {
-        return found.get();
-      }
-    }
-    throw answer instanceof Claim.Unstored unstored
-            && unstored.note() instanceof UnstoredResult result
-        ? result
-        : new UnstoredResult(null);
-  }
-
-  /** Paddock's own exceptions reach only applications that have configured what causes them. */
-  private RuntimeException translate(Throwable failure) {
-    if (failure.getCause() instanceof Outcome.Failure failed) {
-      return failed;
-    }
-    boolean configured =
-        (failure instanceof TooManyLoadsException && configuration().loadLimit() != null)
-            || (failure instanceof FillTimeoutException && read.cache().options().hasMaxWait())
-            || (failure instanceof LoadFailedException && !configuration().coolDown().isZero());
-    if (configured) {
-      return (RuntimeException) failure;
-    }
-    // An interrupted caller runs its method with the flag set, and must not take the lease for
-    // that.
-    return new UnstoredResult(
-        failure instanceof CancellationException ? Outcome.UNAVAILABLE : Outcome.UNANSWERED);
+    return found.get();
   }
 
   @Override
   public void store(Runnable put) {
     AdoptedLoad granted = load;
     if (granted == null) {
-      AdoptedLoad.replaceValue(read, put);
+      AdoptedLoad.replaceValue(id, put);
     } else {
       granted.capture(put);
     }
@@ -281,18 +223,13 @@ public final class AdoptedEntry implements ProtectedEntry {
 
   @Override
   public boolean isHeldByThisThread() {
-    return AdoptedLoad.isStillOpen(read);
+    return AdoptedLoad.isStillOpen(id);
   }
 
   @Override
   public CompletableFuture<Boolean> wasRefused() {
     AdoptedLoad last = load;
     return last == null ? completedFuture(false) : last.wasRefused();
-  }
-
-  @Override
-  public boolean isUnambiguous() {
-    return read.writer().isDirect();
   }
 
   @Override

@@ -9,6 +9,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.WriteIntent;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -35,9 +37,10 @@ final class AdoptedLoad {
   private static final ThreadLocal<@Nullable Map<Object, AdoptedLoad>> EXPECTED =
       new ThreadLocal<>();
 
-  private final AdoptedRead read;
+  private final Object id;
+  private final FactoryRoute route;
   private final Grant grant;
-  private final AdoptedFill fill;
+  private final LoadFill fill;
 
   private boolean deferred;
   private boolean committing;
@@ -47,10 +50,17 @@ final class AdoptedLoad {
 
   AdoptedLoad(
       AdoptedRead read, Grant grant, boolean background, boolean blocking, boolean timedOut) {
-    this.read = read;
+    this(
+        read.id(),
+        read.writer().route(),
+        new AdoptedFill(read, grant, background, blocking, timedOut));
+  }
 
-    this.grant = grant;
-    this.fill = new AdoptedFill(read, grant, background, blocking, timedOut);
+  AdoptedLoad(Object id, FactoryRoute route, LoadFill fill) {
+    this.id = id;
+    this.route = route;
+    this.grant = fill.grant;
+    this.fill = fill;
   }
 
   Grant grant() {
@@ -69,14 +79,14 @@ final class AdoptedLoad {
             .toList();
   }
 
-  private static @Nullable AdoptedLoad expected(AdoptedRead key) {
+  private static @Nullable AdoptedLoad expected(Object id) {
     Map<Object, AdoptedLoad> expected = EXPECTED.get();
-    return expected == null ? null : expected.get(key.id());
+    return expected == null ? null : expected.get(id);
   }
 
   /** Whether this thread's transaction has loaded the key. Ends a load that has been fenced. */
-  static boolean isStillOpen(AdoptedRead key) {
-    AdoptedLoad load = expected(key);
+  static boolean isStillOpen(Object id) {
+    AdoptedLoad load = expected(id);
     boolean open = load != null && load.grant.isStorable();
     if (load != null && !open) {
       load.grant.skip(null);
@@ -85,8 +95,8 @@ final class AdoptedLoad {
   }
 
   /** Runs a put whose value takes the place of the one that the transaction loaded earlier. */
-  static void replaceValue(AdoptedRead key, Runnable put) {
-    AdoptedLoad load = expected(key);
+  static void replaceValue(Object id, Runnable put) {
+    AdoptedLoad load = expected(id);
     if (load != null) {
       load.outdatedPuts++;
       put.run();
@@ -95,7 +105,19 @@ final class AdoptedLoad {
 
   /** Returns true if the write belongs to a load and has been dealt with. */
   static boolean fills(AdoptedRead key, byte[] value, @Nullable Duration ttl) {
-    AdoptedLoad load = WriteIntent.current() == WriteIntent.UPDATE ? null : expected(key);
+    return fills(
+        key.id(),
+        fill -> {
+          if (fill instanceof AdoptedFill direct) {
+            direct.store(value, ttl);
+          } else {
+            ((IndirectFill) fill).store(() -> CustomWriterEntry.write(key, value, ttl));
+          }
+        });
+  }
+
+  static boolean fills(Object id, Consumer<LoadFill> write) {
+    AdoptedLoad load = WriteIntent.current() == WriteIntent.UPDATE ? null : expected(id);
     if (load == null) {
       return false;
     }
@@ -104,18 +126,18 @@ final class AdoptedLoad {
       return true;
     }
     load.forget();
-    load.fill.store(value, ttl);
+    write.accept(load.fill);
     return true;
   }
 
   /** Runs the application's put. */
   void capture(Runnable put) {
-    AdoptedLoad fenced = expected(read);
+    AdoptedLoad fenced = expected(id);
     expect();
     try {
       put.run();
       deferred =
-          expected(read) != null && TransactionSynchronizationManager.isSynchronizationActive();
+          expected(id) != null && TransactionSynchronizationManager.isSynchronizationActive();
     } finally {
       if (!deferred && fenced != null) {
         fenced.expect();
@@ -133,13 +155,13 @@ final class AdoptedLoad {
     if (EXPECTED.get() == null) {
       EXPECTED.set(new HashMap<>());
     }
-    requireNonNull(EXPECTED.get()).put(read.id(), this);
+    requireNonNull(EXPECTED.get()).put(id, this);
   }
 
   private void forget() {
     Map<Object, AdoptedLoad> expected = EXPECTED.get();
     if (expected != null) {
-      expected.remove(read.id(), this);
+      expected.remove(id, this);
       EXPECTED.set(expected.isEmpty() ? null : expected);
     }
   }
@@ -163,11 +185,6 @@ final class AdoptedLoad {
         });
   }
 
-  /** Tells waiters that a custom writer has the value. */
-  void announce() {
-    fill.announce();
-  }
-
   /** Ends the load. The result completes when the caller may return. */
   CompletableFuture<?> finish(@Nullable Throwable failure) {
     CompletableFuture<?> written = fill.written();
@@ -177,7 +194,7 @@ final class AdoptedLoad {
     if (deferred && failure == null) {
       return completedFuture(true);
     }
-    CallerThread thread = read.writer().route().onCaller();
+    CallerThread thread = route.onCaller();
     try (thread) {
       return failure == null || failure instanceof UnstoredResult
           ? grant.skip(failure)

@@ -20,6 +20,7 @@ import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.adopt.WriterRead.State;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -235,16 +236,18 @@ public record AdoptedRead(WriterBinding writer, AdoptedCache cache, byte[] key) 
         due = new DueHit(miss, miss.value(), () -> ttl);
       }
     }
-    AdoptedEntry entry =
-        new AdoptedEntry(
-            miss,
-            true,
-            null,
-            SimpleValueWrapper::new,
-            error -> {
-              throw error;
-            },
-            due);
+    ProtectedEntry entry =
+        !writer.isDirect()
+            ? new CustomWriterEntry(miss, SimpleValueWrapper::new)
+            : new AdoptedEntry(
+                miss,
+                true,
+                null,
+                SimpleValueWrapper::new,
+                error -> {
+                  throw error;
+                },
+                due);
     SharedLoad load =
         new SharedLoad(
             entry,

@@ -30,7 +30,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /** Passes the application's puts and evictions to the engine's write order and to the outbox. */
-record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
+record AdoptedWrites(WriterBinding writer, AdoptedCache cache) implements CommitFence.Target {
   /** How long a caller waits for the pool, on which a custom factory's revocations run. */
   private static final Duration REVOKE_WAIT = Duration.ofSeconds(1);
 
@@ -190,8 +190,8 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     return null;
   }
 
-  /** Fences the loads in progress. The result completes when the caller need not wait any more. */
-  CompletableFuture<?> fence(KeyRange range) {
+  @Override
+  public CompletableFuture<?> fence(KeyRange range) {
     Writes.Pending fence = cache.writes().fence(change(range, null, writer.deleter(cache.name())));
     // With the outbox, the commit must not wait for Redis while it holds its connection.
     return writer.isBackground() || writer.store().outbox().isRecording()

@@ -18,13 +18,19 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * and the commit has read the old row, and must neither store it nor answer later callers.
  */
 final class CommitFence implements TransactionSynchronization, Ordered {
-  private record Eviction(AdoptedWrites writes, KeyRange range) {}
+  /** A cache whose loads can be fenced. */
+  interface Target {
+    /** The result completes when the caller need not wait any more. */
+    CompletableFuture<?> fence(KeyRange range);
+  }
+
+  private record Eviction(Target writes, KeyRange range) {}
 
   private final Set<Eviction> evictions = new LinkedHashSet<>();
 
   private CommitFence() {}
 
-  static void add(AdoptedWrites writes, KeyRange range) {
+  static void add(Target writes, KeyRange range) {
     if (!CacheTransaction.isActive()
         || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
       return;

@@ -26,7 +26,7 @@ import reactor.core.publisher.Mono;
 
 /** Deletes the keys of one cache, on the route that its writer's own commands take. */
 class FactoryDeleter extends KeyDeleter {
-  private static final int BATCH = 1_000;
+  static final int BATCH = 1_000;
 
   final WriterBinding writer;
   final String name;
@@ -62,11 +62,12 @@ class FactoryDeleter extends KeyDeleter {
   private CompletionStage<?> sweep(byte[] pattern, Sweep sweep, IntConsumer deleted) {
     int scan = writer.scanBatchSize();
     return orIfRefused(
-        sweep(pattern, scan, sweep, deleted),
-        failure -> sweep(pattern, scan == 0 ? BATCH : 0, sweep, deleted));
+        sweep(route, pattern, scan, sweep, deleted),
+        failure -> sweep(route, pattern, scan == 0 ? BATCH : 0, sweep, deleted));
   }
 
-  private CompletionStage<?> sweep(byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
+  static CompletionStage<?> sweep(
+      FactoryRoute route, byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
     ScanOptions options =
         scan == 0 ? null : ScanOptions.scanOptions().count(scan).match(pattern).build();
     return route

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.adopt;
 
 import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.internal.load.CallTrace;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -20,6 +21,6 @@ import org.springframework.core.Ordered;
 public final class PlainAsideAutoConfiguration {
   @Bean
   CacheAsideFactory paddockPlainCacheAsideFactory() {
-    return new TemplateAsides(null);
+    return new TemplateAsides(null, () -> CallTrace.NONE);
   }
 }

@@ -9,11 +9,13 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheAside;
 import dev.paddock.internal.aside.AsideFront;
 import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.internal.load.CallTrace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -31,6 +33,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   /** Null if Paddock is switched off. */
   private final @Nullable Adoption adoption;
 
+  private final Supplier<CallTrace> traces;
+
   /** Opening an engine looks up beans, so it waits until they exist, or for the first call. */
   private final Set<Declared> declared = ConcurrentHashMap.newKeySet();
 
@@ -38,7 +42,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   private record Declared(String name, RedisTemplate<?, ?> template) {}
 
-  public TemplateAsides(@Nullable Adoption adoption) {
+  public TemplateAsides(@Nullable Adoption adoption, Supplier<CallTrace> traces) {
+    this.traces = traces;
     this.adoption = adoption;
   }
 
@@ -54,7 +59,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     }
     boolean standard = isStandard(template.getClass());
     return new AsideFront<>(
-        key -> new TemplateKey<>(template, standard, storeOf(template), name, key));
+        key -> new TemplateKey<>(template, standard, storeOf(template), name, key, traces));
   }
 
   /** Asked for each call, because applications replace and restart their factories. */

@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.Cache;
+import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claimant;
@@ -52,6 +53,7 @@ final class TemplateKey<K, V> implements AsideKey<V> {
   private final K key;
   private final byte[] bytes;
   private final boolean direct;
+  private final Supplier<CallTrace> traces;
   private @Nullable Caller caller;
   private @Nullable RuntimeException outage;
 
@@ -60,7 +62,9 @@ final class TemplateKey<K, V> implements AsideKey<V> {
       boolean standard,
       @Nullable AdoptedStore store,
       String name,
-      K key) {
+      K key,
+      Supplier<CallTrace> traces) {
+    this.traces = traces;
     this.template = template;
     this.store = store;
     this.cache = store == null ? null : store.aside(name);
@@ -252,7 +256,16 @@ final class TemplateKey<K, V> implements AsideKey<V> {
     if (caller == null) {
       caller = new Caller(TemplateKey.class, new Object[0], false, CallTrace.NONE);
     }
-    return caller.claimant();
+    return caller.claimant().observedBy(traces.get().waits(tracedName()));
+  }
+
+  @Override
+  public <E extends Exception> @Nullable V load(ValueLoader<? extends V, E> loader) throws E {
+    return traces.get().load(tracedName(), loader::load);
+  }
+
+  private String tracedName() {
+    return requireNonNull(cache).engine().name();
   }
 
   /** A TTL in the call wins over {@code time-to-live}, because it may be a token's lifetime. */

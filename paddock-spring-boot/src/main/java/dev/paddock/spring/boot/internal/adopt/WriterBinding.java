@@ -28,7 +28,7 @@ import org.springframework.data.redis.util.ByteUtils;
  * ever pass through the application's writer.
  */
 public final class WriterBinding {
-  private static final String INDIRECT = "pdk:adopted:signal:";
+  private static final String INDIRECT = IndirectEntry.PREFIX;
 
   private final RedisCacheWriter target;
   private final RedisCacheWriter uncounted;

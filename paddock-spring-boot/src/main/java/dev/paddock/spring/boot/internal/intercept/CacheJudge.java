@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.internal.adopt.AdoptedOptions;
 import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
 import dev.paddock.spring.boot.internal.adopt.CacheGraph;
+import dev.paddock.spring.boot.internal.adopt.ForeignCaches;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Objects;
@@ -22,9 +23,10 @@ import org.springframework.cache.support.CompositeCacheManager;
 import org.springframework.cache.support.NoOpCache;
 import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.cache.support.SimpleCacheManager;
+import org.springframework.util.ClassUtils;
 
 /** Decides whether a cache is protected, without creating it. */
-record CacheJudge(PaddockProperties properties, Adoption adoption) {
+record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches foreign) {
   /** Judges the cache that a manager or resolver will return for a name. */
   Verdict cache(@Nullable Object source, String name) {
     CacheGraph graph = new CacheGraph(source);
@@ -62,6 +64,9 @@ record CacheJudge(PaddockProperties properties, Adoption adoption) {
   /** Narrows a cache's verdict to one method. */
   Verdict call(Verdict cache, @Nullable Object source, Method method) {
     ResultKind kind = ResultKind.of(method);
+    if (cache.equals(Verdict.COORDINATED)) {
+      return kind == ResultKind.BLOCKING ? cache : Verdict.NOT_BLOCKING;
+    }
     boolean supported =
         !cache.equals(Verdict.ADOPTED)
             || kind == ResultKind.BLOCKING
@@ -82,12 +87,22 @@ record CacheJudge(PaddockProperties properties, Adoption adoption) {
     if (source instanceof NoOpCacheManager || source instanceof NoOpCache) {
       return Verdict.unprotected("caching is switched off", false);
     }
+    boolean mayBeShared = !ForeignCaches.isLocal(graph);
+    if (mayBeShared
+        && foreign.isRequested(name)
+        && graph.writerFields().stream()
+            .noneMatch(each -> AdoptedWriter.isAdopted(each.writer()))) {
+      return Verdict.COORDINATED;
+    }
     if (graph.writerFields().isEmpty()) {
       return Verdict.unprotected(
           "cache "
               + name
               + " is not on Spring Data Redis: no RedisCache was found behind "
-              + source.getClass().getName(),
+              + ClassUtils.getUserClass(source).getName()
+              + (mayBeShared
+                  ? ". If it is shared, set paddock.caches." + name + ".coordinate=true"
+                  : ""),
           true);
     }
     // Adoption has logged each of its refusals.

@@ -11,7 +11,9 @@ import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.adopt.AdoptedEntry;
+import dev.paddock.spring.boot.internal.adopt.CustomWriterEntry;
 import dev.paddock.spring.boot.internal.adopt.DueHit;
+import dev.paddock.spring.boot.internal.adopt.ForeignCache;
 import dev.paddock.spring.boot.internal.adopt.WriterRead;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -167,6 +170,15 @@ public final class CachedCall implements CacheOperationInvoker {
           ? null
           : lookup.get();
     }
+    ForeignCache foreign = interceptor.protection().foreign().find(cache);
+    if (foreign != null) {
+      if (async || ResultKind.of(method) != ResultKind.BLOCKING) {
+        return lookup.get();
+      }
+      @SuppressWarnings("unchecked") // A blocking lookup returns a ValueWrapper.
+      T hit = (T) lookUp(foreign, cache, key);
+      return hit;
+    }
     WriterRead observed = new WriterRead();
     Read read = new Read(operation, cache, key, observed);
     reads.add(read);
@@ -210,6 +222,53 @@ public final class CachedCall implements CacheOperationInvoker {
     }
   }
 
+  /** After a failed read, no other caller's value could be read either, so nobody waits. */
+  private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
+    ProtectedEntry entry;
+    try {
+      Cache.ValueWrapper hit = foreign.read(key);
+      if (hit != null) {
+        return hit;
+      }
+      entry = foreign.entry(key, false);
+    } catch (RuntimeException e) {
+      interceptor.getErrorHandler().handleCacheGetError(e, cache, key);
+      entry = foreign.limited();
+    }
+    if (entry != null) {
+      targets.add(new MethodLoad.Target(requireNonNull(current), cache, key, entry));
+      report(null);
+    }
+    return null;
+  }
+
+  /**
+   * Serves a {@code sync} method on a foreign cache. Callers wait outside the cache's own {@code
+   * get(key, Callable)}, which may hold a lock.
+   */
+  @SuppressWarnings("unchecked") // The cache holds the method's results.
+  <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> ownGet) {
+    if (foreign.isFailing()) {
+      return ownGet.get();
+    }
+    Cache.ValueWrapper hit;
+    try {
+      hit = foreign.read(key);
+    } catch (RuntimeException e) {
+      // The application never makes this read, so its own call decides what happens.
+      return ownGet.get();
+    }
+    if (hit != null) {
+      return (T) hit.get();
+    }
+    ProtectedEntry entry = foreign.entry(key, true);
+    if (entry == null) {
+      return ownGet.get();
+    }
+    report(null);
+    return (T) new SharedLoad(entry, caller(), parent, value -> true, value -> {}).get(ownGet::get);
+  }
+
   private void addNative(Cache cache, dev.paddock.Cache<?, ?> engine, Object key) {
     NativeEntry entry = new NativeEntry(cache, engine, key, interceptor.getErrorHandler());
     if (ResultKind.of(method) != ResultKind.BLOCKING) {
@@ -246,19 +305,26 @@ public final class CachedCall implements CacheOperationInvoker {
     if (!miss.read().writer().isDirect() && ResultKind.of(method) != ResultKind.BLOCKING) {
       return;
     }
+    Function<byte[], Cache.@Nullable ValueWrapper> decoder =
+        bytes ->
+            context()
+                .<Cache.@Nullable ValueWrapper>call(
+                    () ->
+                        read.observed
+                            .replaying(bytes)
+                            .<Cache.@Nullable ValueWrapper>during(
+                                () -> interceptor.read(read.cache, read.key)));
+    if (!miss.read().writer().isDirect()) {
+      ProtectedEntry indirect = new CustomWriterEntry(miss, decoder);
+      targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, indirect));
+      return;
+    }
     AdoptedEntry entry =
         new AdoptedEntry(
             miss,
             read.operation.isSync(),
             read.cache,
-            bytes ->
-                context()
-                    .<Cache.@Nullable ValueWrapper>call(
-                        () ->
-                            read.observed
-                                .replaying(bytes)
-                                .<Cache.@Nullable ValueWrapper>during(
-                                    () -> interceptor.read(read.cache, read.key))),
+            decoder,
             error ->
                 interceptor
                     .getErrorHandler()

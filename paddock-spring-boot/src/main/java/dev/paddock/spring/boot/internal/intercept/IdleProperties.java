@@ -40,7 +40,7 @@ import org.springframework.util.ObjectUtils;
 final class IdleProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
-  private static final Set<String> SWITCHES = Set.of("adopt", "enabled");
+  private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
@@ -92,6 +92,12 @@ final class IdleProperties {
             AdoptedOptions.OWN_NAMES::contains,
             "an adopted cache takes it only from paddock.caches.<name>");
       }
+    } else if (Verdict.COORDINATED.equals(verdict)) {
+      note(
+          prefix,
+          settings,
+          name -> !SWITCHES.contains(name) && !AdoptedOptions.NAMES.contains(name),
+          "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
       note(prefix, settings, "adopt"::equals, "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {

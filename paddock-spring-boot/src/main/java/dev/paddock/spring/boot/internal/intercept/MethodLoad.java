@@ -93,7 +93,7 @@ final class MethodLoad {
       int index, @Nullable SharedLoad outer, Supplier<@Nullable Object> method) {
     if (index == targets.size()) {
       SharedLoad innermost = requireNonNull(outer);
-      return onResult(innermost.trace().<@Nullable Object>load(innermost.cacheName(), method));
+      return onResult(innermost.trace().load(innermost.cacheName(), method::get));
     }
     SharedLoad load = load(targets.get(index), outer);
     Runnable done = Outcome.expect(targets.get(index).entry, caller);

@@ -10,6 +10,8 @@ import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
+import dev.paddock.spring.boot.internal.adopt.ForeignCache;
+import dev.paddock.spring.boot.internal.adopt.ForeignCaches;
 import dev.paddock.spring.boot.internal.adopt.WriterRead;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.Permits;
@@ -99,9 +101,12 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       @Nullable Object[] args,
       Object target,
       Class<?> targetClass) {
+    CacheOperationMetadata metadata = getCacheOperationMetadata(operation, method, targetClass);
+    // The interceptor sees its own writes, so it needs no proxies around foreign caches.
     Operation context =
-        new Operation(
-            getCacheOperationMetadata(operation, method, targetClass), args, target, call());
+        protection().foreign().isOn()
+            ? ForeignCaches.unobserved(() -> new Operation(metadata, args, target, call()))
+            : new Operation(metadata, args, target, call());
     for (Cache cache : context.caches()) {
       protection().prepare(cache, operation, method, targetClass);
     }
@@ -120,13 +125,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   protected <T> @Nullable T doGet(Cache cache, Object key, Callable<T> method) {
     CachedCall call = call();
     SharedLoad outer = SharedLoad.current();
-    Callable<T> loader =
-        () -> {
-          SharedLoad load = SharedLoad.current();
-          return load == null || load == outer
-              ? method.call()
-              : load.trace().<@Nullable T>load(load.cacheName(), () -> callUnchecked(method));
-        };
+    Callable<T> loader = traced(method);
+    ForeignCache foreign = protection().foreign().find(cache);
+    if (foreign != null) {
+      return call.getOrLoad(foreign, key, () -> super.doGet(cache, key, loader));
+    }
     WriterRead observed = new WriterRead();
     return observed.<@Nullable T>during(
         () ->
@@ -151,6 +154,17 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 }));
   }
 
+  /** Gives a {@code sync} method a span if it runs inside a load that has yet to start. */
+  private static <T> Callable<T> traced(Callable<T> method) {
+    SharedLoad outer = SharedLoad.current();
+    return () -> {
+      SharedLoad load = SharedLoad.current();
+      return load == null || load == outer
+          ? method.call()
+          : load.trace().load(load.cacheName(), method::call);
+    };
+  }
+
   /**
    * Serves {@code sync} before Spring Framework 6.2, where it would reach the writer as a get and a
    * put. After a miss, the loader is a protected load like that of any other method.
@@ -158,6 +172,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @SuppressWarnings("unchecked")
   <T> @Nullable T getThenLoad(Cache cache, Object key, Callable<T> loader) {
     CachedCall call = call();
+    ForeignCache foreign = protection().foreign().find(cache);
+    if (foreign != null) {
+      Callable<T> method = traced(loader);
+      return call.getOrLoad(foreign, key, () -> cache.get(key, method));
+    }
     if (AdoptedWriter.isAdopted(Protection.nativeCache(cache))) {
       Cache.ValueWrapper hit = call.lookUp(cache, key, false, () -> cache.get(key));
       if (hit != null) {
@@ -212,13 +231,40 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
       put(HookedCache.unwrap(cache), key, value);
       return;
     }
-    Runnable update = () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value));
+    Runnable update =
+        () ->
+            change(cache, key, () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value)));
     CallObserver calls = observer;
     CachedCall call = updating.get();
     if (calls == null || call == null) {
       update.run();
     } else {
       calls.update(call, cache, key, update);
+    }
+  }
+
+  @Override
+  protected void doEvict(Cache cache, Object key, boolean immediate) {
+    change(cache, key, () -> super.doEvict(cache, key, immediate));
+  }
+
+  @Override
+  protected void doClear(Cache cache, boolean immediate) {
+    change(cache, null, () -> super.doClear(cache, immediate));
+  }
+
+  /** Other caches revoke their leases themselves. */
+  private void change(Cache cache, @Nullable Object key, Runnable write) {
+    ForeignCache foreign = protection().foreign().find(cache);
+    if (foreign == null) {
+      write.run();
+    } else {
+      foreign.change(
+          key,
+          () -> {
+            write.run();
+            return true;
+          });
     }
   }
 

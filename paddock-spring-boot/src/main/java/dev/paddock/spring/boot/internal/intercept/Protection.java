@@ -14,9 +14,11 @@ import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
 import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
+import dev.paddock.spring.boot.internal.adopt.ForeignCaches;
 import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.CallerContext;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
+import dev.paddock.spring.boot.internal.manager.SpringKeys;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final Adoption adoption;
+  private final ForeignCaches foreign;
   private final ProtectionSummary summary;
   private final SingletonSupplier<Optional<TaskDecorator>> decorator;
   private final SingletonSupplier<Supplier<CallTrace>> traces;
@@ -60,7 +63,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
     this.beans = beans;
     this.properties = properties;
     this.adoption = adoption;
-    this.summary = new ProtectionSummary(beans, properties, adoption);
+    this.foreign = new ForeignCaches(properties, adoption, () -> SpringKeys.INSTANCE);
+    this.summary = new ProtectionSummary(beans, properties, adoption, foreign);
     this.traces = SingletonSupplier.of(() -> CallTrace.source(beans));
     this.decorator =
         SingletonSupplier.of(
@@ -96,6 +100,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                       new SyncCacheOperationSource(
                           requireNonNull(custom.getCacheOperationSource()))));
     }
+    foreign.start(beans);
     decorator.obtain();
     traces.obtain();
     summary.start(aspects);
@@ -125,6 +130,10 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
 
   public Adoption adoption() {
     return adoption;
+  }
+
+  ForeignCaches foreign() {
+    return foreign;
   }
 
   public ProtectionSummary summary() {

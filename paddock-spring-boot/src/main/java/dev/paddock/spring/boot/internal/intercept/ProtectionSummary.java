@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
+import dev.paddock.spring.boot.internal.adopt.ForeignCaches;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -52,6 +53,7 @@ public final class ProtectionSummary {
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final Adoption adoption;
+  private final ForeignCaches foreign;
   private final Map<String, Verdict> caches = new ConcurrentSkipListMap<>();
   private final CacheJudge judge;
   private final Set<String> annotatedNames = new HashSet<>();
@@ -60,11 +62,15 @@ public final class ProtectionSummary {
   private final Map<MethodClassKey, Boolean> observed = new ConcurrentHashMap<>();
 
   ProtectionSummary(
-      ConfigurableListableBeanFactory beans, PaddockProperties properties, Adoption adoption) {
+      ConfigurableListableBeanFactory beans,
+      PaddockProperties properties,
+      Adoption adoption,
+      ForeignCaches foreign) {
     this.beans = beans;
     this.properties = properties;
     this.adoption = adoption;
-    this.judge = new CacheJudge(properties, adoption);
+    this.foreign = foreign;
+    this.judge = new CacheJudge(properties, adoption, foreign);
   }
 
   void start(List<CacheAspectSupport> all) {
@@ -205,7 +211,9 @@ public final class ProtectionSummary {
     }
     boolean cacheLoads =
         cache.equals(Verdict.NATIVE)
-            || (Capabilities.WRITER_LOADS && ResultKind.of(method) == ResultKind.BLOCKING);
+            || (cache.equals(Verdict.ADOPTED)
+                && Capabilities.WRITER_LOADS
+                && ResultKind.of(method) == ResultKind.BLOCKING);
     if (operation.isSync() && cacheLoads) {
       return null;
     }
@@ -311,6 +319,7 @@ public final class ProtectionSummary {
         .forEach(
             store ->
                 store.caches().forEach(cache -> modes.put(cache.name(), Verdict.ADOPTED.mode())));
+    foreign.names().forEach(cache -> modes.put(cache, Verdict.COORDINATED.mode()));
     return new TreeMap<>(
         Map.of(
             "caches",

@@ -8,6 +8,9 @@ package dev.paddock.spring.boot.internal.intercept;
 record Verdict(String mode, String reason, boolean warn) {
   static final Verdict ADOPTED = new Verdict("adopted", "", false);
   static final Verdict NATIVE = new Verdict("native", "", false);
+  static final Verdict COORDINATED = new Verdict("coordinated", "", false);
+  static final Verdict NOT_BLOCKING =
+      unprotected("its cache is coordinated only for blocking methods", true);
   static final Verdict UNKNOWN =
       unprotected(
           "its caches are unknown until the first call, which protects those on Redis", false);

@@ -20,6 +20,11 @@ public class CallTrace {
 
   public static final String TRACER = "io.micrometer.tracing.Tracer";
 
+  /** The code that loads. */
+  public interface Body<T, E extends Exception> {
+    @Nullable T run() throws E;
+  }
+
   CallTrace() {}
 
   /** Returns a source of traces, each of which captures the span of the thread that asks for it. */
@@ -38,8 +43,9 @@ public class CallTrace {
     return null;
   }
 
-  public <T extends @Nullable Object> T load(String cache, Supplier<T> method) {
-    return method.get();
+  /** Runs a method inside a load span, and passes on whatever it throws. */
+  public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
+    return method.run();
   }
 
   /** The span is current while the method runs, and ends with its result. */

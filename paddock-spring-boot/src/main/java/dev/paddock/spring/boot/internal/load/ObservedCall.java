@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.load;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.WaitObserver;
 import dev.paddock.spring.boot.internal.Workers;
 import io.micrometer.observation.Observation;
@@ -76,7 +78,7 @@ final class ObservedCall extends CallTrace {
   }
 
   @Override
-  public <T extends @Nullable Object> T load(String cache, Supplier<T> method) {
+  public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
     Observation observation = start(LOAD, "load ", cache);
     T value = run(observation, method);
     stop(observation, "loaded");
@@ -88,7 +90,7 @@ final class ObservedCall extends CallTrace {
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
     Observation observation = start(LOAD, "load ", cache);
     load = observation.isNoop() ? null : observation;
-    return run(observation, method)
+    return requireNonNull(run(observation, method::get))
         .whenComplete(
             (value, failure) -> {
               if (failure == null) {
@@ -122,12 +124,13 @@ final class ObservedCall extends CallTrace {
   }
 
   /** The scope of a disabled observation would hide the caller's from the method. */
-  private static <T extends @Nullable Object> T run(Observation observation, Supplier<T> method) {
+  private static <T, E extends Exception> @Nullable T run(
+      Observation observation, Body<T, E> method) throws E {
     if (observation.isNoop()) {
-      return method.get();
+      return method.run();
     }
     try (Observation.Scope scope = observation.openScope()) {
-      return method.get();
+      return method.run();
     } catch (Throwable e) {
       fail(observation, e);
       throw e;

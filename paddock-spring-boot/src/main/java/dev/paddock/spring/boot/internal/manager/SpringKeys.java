@@ -36,8 +36,8 @@ import org.springframework.util.ReflectionUtils;
  * different text: commas, parentheses and backslashes inside parts are escaped by a backslash, and
  * so is a parenthesis or a backslash at the head of a text.
  */
-final class SpringKeys implements KeyFormat<Object> {
-  static final SpringKeys INSTANCE = new SpringKeys();
+public final class SpringKeys implements KeyFormat<Object> {
+  public static final SpringKeys INSTANCE = new SpringKeys();
 
   private static final ClassValue<Boolean> HAS_TEXT =
       new ClassValue<>() {
