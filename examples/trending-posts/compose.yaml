@@ -21,6 +21,7 @@ services:
     image: eclipse-temurin:21-jre
     command: java -Xmx256m -jar /trending-posts.jar
     environment:
+      SPRING_PROFILES_ACTIVE: early-refresh
       SPRING_DATA_REDIS_HOST: redis
       SPRING_DATASOURCE_URL: jdbc:postgresql://postgres:5432/postgres
     volumes:

@@ -9,7 +9,7 @@
   </parent>
 
   <artifactId>trending-posts</artifactId>
-  <description>An application on Spring Boot that caches with Paddock; not published.</description>
+  <description>A Spring Boot application whose Redis cache Paddock protects; not published.</description>
 
   <properties>
     <!-- Spring Boot's versions count here, as in any application, also where ours are newer. -->
@@ -47,12 +47,8 @@
   <dependencies>
     <dependency>
       <groupId>dev.paddock</groupId>
-      <artifactId>paddock-spring-boot-starter</artifactId>
+      <artifactId>paddock-spring-boot-adopt</artifactId>
       <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.paddock</groupId>
-      <artifactId>paddock-micrometer</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -72,6 +68,14 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-cache</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-data-redis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>
     </dependency>
     <dependency>
@@ -79,11 +83,18 @@
       <artifactId>spring-boot-starter-webmvc</artifactId>
     </dependency>
 
-    <!-- For what starts the fleet, and measures it. -->
+    <!-- For the code that starts and measures the instances. -->
     <dependency>
       <groupId>dev.paddock</groupId>
       <artifactId>paddock-testkit</artifactId>
       <scope>test</scope>
+      <!-- Maven would otherwise put it into the application, through core. -->
+      <exclusions>
+        <exclusion>
+          <groupId>com.github.ben-manes.caffeine</groupId>
+          <artifactId>caffeine</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

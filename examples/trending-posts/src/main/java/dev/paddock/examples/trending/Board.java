@@ -14,9 +14,11 @@ import java.util.List;
  * @param posts the best first
  * @param computedAt when the database was asked
  * @param computedBy the instance that asked it
+ * @param thread the thread of that instance
  * @param tookMillis how long the database took
  */
-public record Board(List<Entry> posts, Instant computedAt, String computedBy, long tookMillis)
+public record Board(
+    List<Entry> posts, Instant computedAt, String computedBy, String thread, long tookMillis)
     implements Serializable {
   /**
    * A post on the board.

@@ -21,7 +21,7 @@ class BoardController {
   BoardController(
       TrendingPosts trending,
       @Value("${instance}") String instance,
-      @Value("${paddock.caches.trending.time-to-live}") Duration freshFor) {
+      @Value("${spring.cache.redis.time-to-live}") Duration freshFor) {
     this.trending = trending;
     this.instance = instance;
     this.freshFor = freshFor;
@@ -29,9 +29,15 @@ class BoardController {
 
   @GetMapping("/boards/{topic}")
   Answer board(@PathVariable String topic) {
+    Instant start = Instant.now();
     Board board = trending.of(topic);
+    boolean ranQuery =
+        board.computedBy().equals(instance)
+            && board.thread().equals(Thread.currentThread().getName())
+            && !board.computedAt().isBefore(start);
     long age = Duration.between(board.computedAt(), Instant.now()).toMillis();
-    return new Answer(instance, age, age > freshFor.toMillis() + board.tookMillis(), board);
+    return new Answer(
+        instance, age, age > freshFor.toMillis() + board.tookMillis(), ranQuery, board);
   }
 
   /**
@@ -39,8 +45,10 @@ class BoardController {
    *
    * @param instance that answered
    * @param ageMillis since the database was asked
-   * @param stale whether the board is being computed anew
+   * @param stale whether the board is older than Spring's TTL, which needs a longer {@code
+   *     paddock.caches.trending.time-to-live}
+   * @param ranQuery whether this request computed the board
    * @param board as it was computed
    */
-  record Answer(String instance, long ageMillis, boolean stale, Board board) {}
+  record Answer(String instance, long ageMillis, boolean stale, boolean ranQuery, Board board) {}
 }

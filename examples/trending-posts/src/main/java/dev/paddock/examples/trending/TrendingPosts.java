@@ -48,6 +48,7 @@ public class TrendingPosts {
   public Board of(String topic) {
     Instant start = Instant.now();
     List<Board.Entry> posts = database.sql(RANKING).param("topic", topic).query(ENTRY).list();
-    return new Board(posts, start, instance, Duration.between(start, Instant.now()).toMillis());
+    long millis = Duration.between(start, Instant.now()).toMillis();
+    return new Board(posts, start, instance, Thread.currentThread().getName(), millis);
   }
 }

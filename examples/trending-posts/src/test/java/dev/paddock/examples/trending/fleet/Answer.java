@@ -4,27 +4,34 @@
  */
 package dev.paddock.examples.trending.fleet;
 
+import java.util.OptionalLong;
+
 /**
- * What became of one request.
+ * The outcome of one request. Times are milliseconds since 1970.
  *
- * @param dueMillis when it was due, since the load began
- * @param tookMillis from then until the answer
- * @param status of HTTP; 0 if there was no answer in time
+ * @param dueAt when it was scheduled
+ * @param tookMillis from then until the response
+ * @param status the HTTP status, or 0 after a timeout
+ * @param queriedAt when it started the query, if it ran one
  */
-record Answer(long dueMillis, long tookMillis, int status) {
+record Answer(long dueAt, long tookMillis, int status, OptionalLong queriedAt) {
   boolean failed() {
     return status != 200;
   }
 
-  /** Reads what {@link #toString()} has written. */
+  /** Reads the output of {@link #toString()}. */
   static Answer parse(String line) {
     String[] fields = line.split(" ", -1);
     return new Answer(
-        Long.parseLong(fields[0]), Long.parseLong(fields[1]), Integer.parseInt(fields[2]));
+        Long.parseLong(fields[0]),
+        Long.parseLong(fields[1]),
+        Integer.parseInt(fields[2]),
+        fields.length > 3 ? OptionalLong.of(Long.parseLong(fields[3])) : OptionalLong.empty());
   }
 
   @Override
   public String toString() {
-    return dueMillis + " " + tookMillis + " " + status;
+    String query = queriedAt.isPresent() ? " " + queriedAt.getAsLong() : "";
+    return dueAt + " " + tookMillis + " " + status + query;
   }
 }

@@ -5,19 +5,24 @@
 package dev.paddock.examples.trending.fleet;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** What {@code ./paddock example} runs. */
 @Command(
@@ -46,7 +51,7 @@ final class Example implements Callable<Integer> {
   @Option(
       names = "--compare",
       description =
-          "show no page, but measure the same load with Spring's cache on Redis and with Paddock")
+          "measure the same load without Paddock, with the dependency alone and with early refresh")
   private boolean compare;
 
   @Option(
@@ -67,6 +72,13 @@ final class Example implements Callable<Integer> {
       description = "with --compare: draw it, into load-light.png and load-dark.png there")
   private @Nullable Path pictures;
 
+  @Option(
+      names = "--publish",
+      description = "with --compare: update the table and the pictures of the example's README")
+  private boolean publish;
+
+  @Spec private @Nullable CommandSpec spec;
+
   private Example() {}
 
   public static void main(String[] options) {
@@ -75,6 +87,12 @@ final class Example implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException, SQLException {
+    if (rate < 1 || seconds < 1 || instances < 1) {
+      throw wrong("--rate, --seconds and --instances must be at least 1");
+    }
+    if (publish && !compare) {
+      throw wrong("--publish requires --compare");
+    }
     List<String> names =
         IntStream.range(0, instances).mapToObj(i -> Character.toString('a' + i)).toList();
     if (compare) {
@@ -89,7 +107,7 @@ final class Example implements Callable<Integer> {
     try (Front front = new Front(port);
         Fleet fleet = start()) {
       System.out.println("Starting " + instances + " instances of the application.");
-      front.open(fleet.start(names));
+      front.open(fleet.start(names, Variant.EARLY_REFRESH, false));
       System.out.println("The page: http://127.0.0.1:" + port + "/ (Ctrl-C ends all of it)");
       new CountDownLatch(1).await();
     }
@@ -101,23 +119,51 @@ final class Example implements Callable<Integer> {
   }
 
   private void compare(List<String> names) throws IOException, InterruptedException, SQLException {
+    String workload =
+        String.format(
+            Locale.ROOT,
+            "%d requests per second for %d s, to %d instances that cache one query for 10 s",
+            rate,
+            seconds,
+            instances);
+    List<Measurement> measurements = new ArrayList<>();
     try (Fleet fleet = start()) {
-      System.out.printf(
-          "%d requests a second for %d s, to %d instances. A board is fresh for 10 s.%n%n%s%n",
-          rate, seconds, instances, Comparison.header());
+      System.out.println(workload + ".\n\n" + Table.header());
       Comparison comparison = new Comparison(fleet, rate, seconds);
-      List<Minute> minutes = new ArrayList<>();
-      for (Minute.Variant variant : Minute.Variant.values()) {
-        minutes.add(comparison.run(variant, names));
-        System.out.println(Comparison.row(minutes.get(minutes.size() - 1)));
-      }
-      if (pictures != null) {
-        Files.createDirectories(pictures);
-        for (Picture.Theme theme : Picture.Theme.values()) {
-          String name = "load-" + theme.name().toLowerCase(Locale.ROOT) + ".png";
-          new Picture(theme).write(minutes, pictures.resolve(name));
-        }
+      for (Variant variant : Variant.values()) {
+        Measurement measurement = comparison.run(variant, names);
+        measurements.add(measurement);
+        System.out.println(Table.row(measurement));
       }
     }
+    System.out.println("\nThe latencies leave out the refreshing requests.");
+    if (pictures != null) {
+      Picture.write(measurements, workload, pictures);
+    }
+    if (publish) {
+      Picture.write(measurements, workload, Fleet.MODULE);
+      Table.publish(measurements, origin(), Fleet.MODULE.resolve("README.md"));
+      System.out.println("Updated the README and the pictures in " + Fleet.MODULE);
+    }
+  }
+
+  private String origin() {
+    return String.format(
+        Locale.ROOT,
+        "`./run %s` ran on %s, with all processes sharing %d cores (%s, %s, Java %s).",
+        String.join(" ", commandLine().getParseResult().originalArgs()),
+        LocalDate.now(ZoneOffset.UTC),
+        Runtime.getRuntime().availableProcessors(),
+        System.getProperty("os.name"),
+        System.getProperty("os.arch"),
+        System.getProperty("java.version"));
+  }
+
+  private ParameterException wrong(String message) {
+    return new ParameterException(commandLine(), message);
+  }
+
+  private CommandLine commandLine() {
+    return Objects.requireNonNull(spec).commandLine();
   }
 }

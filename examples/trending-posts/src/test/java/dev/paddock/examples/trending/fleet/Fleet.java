@@ -10,8 +10,11 @@ import dev.paddock.testkit.RedisServerProcess;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -19,9 +22,11 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.springframework.core.io.FileSystemResource;
 import org.springframework.jdbc.datasource.init.ScriptUtils;
 
@@ -30,7 +35,8 @@ import org.springframework.jdbc.datasource.init.ScriptUtils;
  * JVM at the latest. To be used by one thread.
  */
 final class Fleet implements AutoCloseable {
-  private static final Path MODULE = module();
+  static final Path MODULE = module();
+  private static final Path JAR = MODULE.resolve("target/trending-posts.jar");
   private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+)");
   private static final Duration START_MAX = Duration.ofMinutes(3);
   private static final String AGGREGATIONS =
@@ -75,20 +81,14 @@ final class Fleet implements AutoCloseable {
    * Starts instances of the application, and waits until they answer.
    *
    * @param names of the instances
+   * @param variant how they run
+   * @param aheadOfTime whether they use the bean definitions that the build has generated
    * @param properties of the application, as {@code --name=value}
    */
-  List<Instance> start(List<String> names, String... properties)
+  List<Instance> start(
+      List<String> names, Variant variant, boolean aheadOfTime, String... properties)
       throws IOException, InterruptedException {
-    return start(names, false, properties);
-  }
-
-  /**
-   * The same.
-   *
-   * @param aheadOfTime whether their beans are those that the build has generated code for
-   */
-  List<Instance> start(List<String> names, boolean aheadOfTime, String... properties)
-      throws IOException, InterruptedException {
+    Path jar = variant == Variant.WITHOUT_PADDOCK ? jarWithoutPaddock() : JAR;
     List<Instance> started = new ArrayList<>();
     for (String name : names) {
       List<String> words =
@@ -100,12 +100,15 @@ final class Fleet implements AutoCloseable {
                   "-XX:TieredStopAtLevel=1",
                   "-Dspring.aot.enabled=" + aheadOfTime,
                   "-jar",
-                  MODULE.resolve("target/trending-posts.jar").toString(),
+                  jar.toString(),
                   "--instance=" + name,
                   "--server.port=0",
                   "--server.address=127.0.0.1",
                   "--spring.data.redis.port=" + redis.port(),
                   "--spring.datasource.url=" + postgres.getJdbcUrl("postgres", "postgres")));
+      if (variant == Variant.EARLY_REFRESH) {
+        words.add("--spring.profiles.active=early-refresh");
+      }
       words.addAll(List.of(properties));
       Path log = MODULE.resolve("target/" + name + ".log");
       Process process =
@@ -120,6 +123,21 @@ final class Fleet implements AutoCloseable {
     return started;
   }
 
+  /** Copies the application's jar, without Paddock's jars inside. */
+  private static Path jarWithoutPaddock() throws IOException {
+    Path copy = JAR.resolveSibling("trending-posts-without-paddock.jar");
+    Files.copy(JAR, copy, StandardCopyOption.REPLACE_EXISTING);
+    try (FileSystem zip = FileSystems.newFileSystem(copy);
+        Stream<Path> libraries = Files.list(zip.getPath("BOOT-INF/lib"))) {
+      for (Path library : libraries.toList()) {
+        if (library.getFileName().toString().startsWith("paddock-")) {
+          Files.delete(library);
+        }
+      }
+    }
+    return copy;
+  }
+
   /** Ends the instances, not the servers, and forgets what was cached. */
   void endInstances() {
     instances.forEach(Instance::end);
@@ -127,8 +145,9 @@ final class Fleet implements AutoCloseable {
     redis.console().text("FLUSHALL");
   }
 
-  Connection console() {
-    return console;
+  /** Returns the PTTL of a key, which is negative if the key is missing. */
+  long millisToLive(String key) {
+    return (Long) Objects.requireNonNull(redis.console().command("PTTL", key));
   }
 
   /** Returns how often the board was computed, by the database's own count. */

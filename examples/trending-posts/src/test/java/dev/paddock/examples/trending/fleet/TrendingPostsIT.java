@@ -29,11 +29,10 @@ final class TrendingPostsIT {
 
   /** A slow machine must not look like a Redis that does not answer, or a lost lease. */
   private static final String[] PATIENCE = {
-    "--paddock.require-redis=true",
+    "--spring.cache.redis.time-to-live=1h",
     "--paddock.connect-timeout=3m",
     "--paddock.command-timeout=1m",
     "--paddock.defaults.adaptive-waiting=false",
-    "--paddock.caches.trending.time-to-live=1h",
     "--paddock.caches.trending.lease-time=1m",
     "--paddock.caches.trending.max-load-time=5m",
     "--paddock.caches.trending.max-wait=5m"
@@ -48,8 +47,9 @@ final class TrendingPostsIT {
   @Timeout(600)
   void twoInstances_askedForAColdBoardByMany_computeItOnce() throws Exception {
     try (Fleet fleet = new Fleet(VOTES)) {
-      List<Fleet.Instance> instances = new ArrayList<>(fleet.start(List.of("a"), PATIENCE));
-      instances.addAll(fleet.start(List.of("b"), true, PATIENCE));
+      List<Fleet.Instance> instances =
+          new ArrayList<>(fleet.start(List.of("a"), Variant.DEPENDENCY, false, PATIENCE));
+      instances.addAll(fleet.start(List.of("b"), Variant.EARLY_REFRESH, true, PATIENCE));
       assertThat(instances.get(1).output()).contains("Starting AOT-processed");
       List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
 
@@ -69,6 +69,10 @@ final class TrendingPostsIT {
         assertThat(answer.join().statusCode()).isEqualTo(200);
         assertThat(answer.join().body()).contains("\"votes\":", "\"stale\":false");
       }
+      assertThat(answers)
+          .filteredOn(answer -> answer.join().body().contains("\"ranQuery\":true"))
+          .hasSize(1);
+      assertThat(fleet.millisToLive("trending::all")).isBetween(1L, 3_600_000L);
     }
   }
 

@@ -1,0 +1,48 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.examples.trending.fleet;
+
+import java.util.List;
+
+/**
+ * What was observed of one variant under load.
+ *
+ * @param variant how the application ran
+ * @param answers in the order in which they were due
+ * @param cached the periods in which Redis is known to have held the board
+ * @param queries how many PostgreSQL counted
+ */
+record Measurement(Variant variant, List<Answer> answers, List<Cached> cached, long queries) {
+  /** From a PTTL command that found the board until its expiry, in milliseconds since 1970. */
+  record Cached(long from, long until) {}
+
+  /** The requests that ran the query although the board was cached. */
+  List<Answer> refreshing() {
+    return answers.stream().filter(this::refreshed).toList();
+  }
+
+  /** All other requests, including those that ran the query after a miss. */
+  List<Answer> others() {
+    return answers.stream().filter(answer -> !refreshed(answer)).toList();
+  }
+
+  private boolean refreshed(Answer answer) {
+    return answer.queriedAt().isPresent()
+        && cached.stream()
+            .anyMatch(
+                period ->
+                    period.from <= answer.dueAt() && answer.queriedAt().getAsLong() < period.until);
+  }
+
+  /** Returns a latency percentile of the requests that did not refresh. */
+  long percentile(int percent) {
+    List<Long> sorted = others().stream().map(Answer::tookMillis).sorted().toList();
+    return sorted.get((sorted.size() * percent + 99) / 100 - 1);
+  }
+
+  long errors() {
+    return answers.stream().filter(Answer::failed).count();
+  }
+}
