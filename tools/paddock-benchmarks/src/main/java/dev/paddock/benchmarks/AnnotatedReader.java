@@ -9,6 +9,8 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import io.lettuce.core.RedisURI;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
@@ -17,6 +19,7 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -51,20 +54,31 @@ final class AnnotatedReader implements StoringReader {
   @EnableCaching
   static class Application {
     @Bean
-    RedisCacheManager cacheManager(RedisConnectionFactory connections) {
-      return RedisCacheManager.builder(connections)
-          .cacheDefaults(
-              RedisCacheConfiguration.defaultCacheConfig()
-                  .entryTtl(Duration.ofMillis(LuaScript.TTL_MILLIS)))
-          .build();
+    RedisCacheManager cacheManager(
+        RedisConnectionFactory connections, RedisCacheConfiguration defaults) {
+      return RedisCacheManager.builder(connections).cacheDefaults(defaults).build();
     }
   }
 
   AnnotatedReader(String uri, boolean withPaddock) {
+    this(uri, withPaddock, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of());
+  }
+
+  /** The options are named as under {@code paddock.caches.<name>}. */
+  AnnotatedReader(String uri, boolean withPaddock, Duration ttl, Map<String, String> options) {
     RedisURI address = RedisURI.create(uri);
+    Map<String, Object> properties = new HashMap<>();
+    options.forEach((name, value) -> properties.put("paddock.caches." + CACHE + "." + name, value));
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("options", properties));
     context.registerBean(
         LettuceConnectionFactory.class,
         () -> new LettuceConnectionFactory(address.getHost(), address.getPort()));
+    context.registerBean(
+        RedisCacheConfiguration.class,
+        () -> RedisCacheConfiguration.defaultCacheConfig().entryTtl(ttl));
     context.register(Application.class, Service.class);
     if (withPaddock) {
       context.register(PaddockAutoConfiguration.class);

@@ -134,7 +134,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
             .setParameterExceptionHandler(BenchmarkCommand::refuse);
     List<String> footer = new ArrayList<>(List.of("", "Benchmarks:"));
     for (Figure figure : Figure.values()) {
-      footer.add(String.format("  %-12s %s", figure.title(), figure.summary()));
+      footer.add(String.format("  %-14s %s", figure.title(), figure.summary()));
     }
     footer.addAll(Arrays.asList(line.getCommandSpec().usageMessage().footer()));
     line.getCommandSpec().usageMessage().footer(footer.toArray(String[]::new));

@@ -105,7 +105,13 @@ enum Figure {
       return SpringWaiting.measure(bench);
     }
   },
-
+  SPRING_REFRESH(
+      "spring-refresh", "Zipf traffic on 4 adopted instances, with early refresh against without") {
+    @Override
+    List<Line> measure(Bench bench) throws IOException, InterruptedException {
+      return SpringRefresh.measure(bench);
+    }
+  },
   OUTBOX("outbox", "a PostgreSQL write through the outbox, against one with a bare extra INSERT") {
     @Override
     List<Line> measure(Bench bench) throws IOException {

@@ -23,6 +23,10 @@ record KeyResult(Row row, String description) {
           new KeyResult(Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
           new KeyResult(Rows.SPRING_16, "Spring: hits, 16 threads"),
           new KeyResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
+          new KeyResult(
+              Rows.EARLY_REFRESH.waits(), "Spring: waits on hot keys, with early refresh"),
+          new KeyResult(
+              Rows.EARLY_REFRESH.commands(), "Spring: Redis commands, with early refresh"),
           new KeyResult(Rows.OPEN_IN_VIEW, "Spring: requests with open-in-view"),
           new KeyResult(Rows.HUNG_REDIS_CALL, "Spring: the second herd while Redis hangs"),
           new KeyResult(Rows.HIT_16, "Java API: hits, against Lettuce's GET"),

@@ -116,6 +116,11 @@ final class Rows {
   static final Row HUNG_REDIS_CALL =
       fixed(Figure.SPRING_WAIT, "hung Redis, second herd", "ms", null);
 
+  static final Refresh EARLY_REFRESH = Refresh.of("early-refresh");
+  static final Refresh EARLY_REFRESH_AT = Refresh.of("early-refresh-at");
+  static final Row REFRESHING_HIT =
+      fixed(Figure.SPRING_REFRESH, "hit, 16 threads", "/s", ratioAtLeast(0.95));
+
   static final Row OUTBOX = fixed(Figure.OUTBOX, "write", "us", ratioAtMost(1.2));
   static final Row OUTBOX_UNFLUSHED =
       fixed(Figure.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
@@ -135,6 +140,16 @@ final class Rows {
       fixed(Figure.JOIN, "allocation per caller that joins", "allocation per waiter", "B", null);
   static final Row HIT_TIME = fixed(Figure.JOIN, "a hit by one thread", "time per hit", "us", null);
   static final Row HIT_ALLOCATION = fixed(Figure.JOIN, "allocation per hit", "B", null);
+
+  /** The rows of one early-refresh option. */
+  record Refresh(Row waits, Row commands, Row loads) {
+    private static Refresh of(String option) {
+      return new Refresh(
+          fixed(Figure.SPRING_REFRESH, option + ", waits on hot keys", "", atMost(0)),
+          fixed(Figure.SPRING_REFRESH, option + ", commands", "", ratioAtMost(1.02)),
+          fixed(Figure.SPRING_REFRESH, option + ", loads", "", null));
+    }
+  }
 
   private Rows() {}
 

@@ -36,6 +36,7 @@ import java.util.List;
  * @param warmCalls calls in one round of warm-up; the same in a quick run, because the JIT needs
  *     them
  * @param newFleets how many newly started fleets have their first herds measured
+ * @param trafficTtls for how many TTLs the Zipf traffic is measured
  * @param samples multiplies the samples of hits, fills, herds, uncontended locks and outbox writes
  * @param jvmOptions additional options for the worker JVMs
  */
@@ -66,18 +67,19 @@ record Scale(
     long operationMillis,
     int warmCalls,
     int newFleets,
+    int trafficTtls,
     int samples,
     List<String> jvmOptions) {
 
   static Scale quickRun(int samples) {
     return new Scale(
         true, 12, 200, 1000, 100, 7, 200, 3, 10_000, 4, 50, 200, 30, 20, 3, 6, 1000, 200, 5, 3_000,
-        30_000, 5_000, 1, 300, 1000, 2, samples, List.of());
+        30_000, 5_000, 1, 300, 1000, 2, 7, samples, List.of());
   }
 
   static Scale fullRun(int samples) {
     return new Scale(
         false, 40, 400, 4000, 1000, 15, 1000, 7, 10_000, 4, 50, 200, 80, 40, 7, 15, 2000, 1000, 15,
-        8_000, 1_000_000, 10_000, 3, 500, 1000, 4, samples, List.of());
+        8_000, 1_000_000, 10_000, 3, 500, 1000, 4, 9, samples, List.of());
   }
 }

@@ -18,8 +18,7 @@ final class SpringAdoption {
   static List<Line> measure(Bench bench) throws IOException, InterruptedException {
     List<Line> lines = new ArrayList<>();
     try (WorkerProcess worker = bench.startWorker()) {
-      // Spring's call path takes longer to compile than a plain GET.
-      Throughput.warm(worker, Way.ADOPTED, Way.ANNOTATED, 2 * bench.scale().warmMillis());
+      warm(bench, worker, Way.ADOPTED);
       lines.add(
           Rows.SPRING_1.of(
               Throughput.compare(bench, worker, Way.ADOPTED, Way.ANNOTATED, 1, false)));
@@ -32,6 +31,11 @@ final class SpringAdoption {
     lines.add(Rows.SPRING_COMMANDS.of(commands));
     lines.add(herd(bench));
     return lines;
+  }
+
+  /** Spring's call path takes longer to compile than a plain GET. */
+  static void warm(Bench bench, WorkerProcess worker, Way way) throws InterruptedException {
+    Throughput.warm(worker, way, Way.ANNOTATED, 2 * bench.scale().warmMillis());
   }
 
   private static double commandsPerHit(Bench bench, boolean withPaddock)

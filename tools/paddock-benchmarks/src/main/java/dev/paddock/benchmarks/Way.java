@@ -38,6 +38,8 @@ enum Way {
   ANNOTATED,
   /** The same, with the manager adopted by Paddock. */
   ADOPTED,
+  /** The same, with early refresh set on the cache. */
+  ADOPTED_REFRESHING,
   /** By a bucket and a lock of Redisson's. */
   REDISSON,
   /** By Redisson's map with local copies; it never loads. */

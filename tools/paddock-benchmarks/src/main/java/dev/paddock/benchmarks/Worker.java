@@ -93,6 +93,9 @@ final class Worker implements AutoCloseable {
       case SPRING_LOCKING -> new SpringReader(uri, true);
       case ANNOTATED -> new AnnotatedReader(uri, false);
       case ADOPTED -> new AnnotatedReader(uri, true);
+      case ADOPTED_REFRESHING ->
+          new AnnotatedReader(
+              uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), SpringRefresh.NEAR_EXPIRY);
       case REDISSON -> new RedissonReader(uri);
       case REDISSON_NEAR -> new RedissonNearReader(uri);
       case JETCACHE -> new JetCacheReader(uri, false);

@@ -57,6 +57,7 @@ final class BenchmarkIT {
         10,
         5,
         1,
+        2,
         1,
         fastStart);
   }
@@ -182,6 +183,22 @@ final class BenchmarkIT {
     assertThat(paddock(report, "spring-wait", "errors")).isZero();
     assertThat(paddock(report, "spring-wait", "hung Redis, max")).isEqualTo(1);
     assertThat(baseline(report, "spring-wait", "hung Redis, max")).isEqualTo(10);
+  }
+
+  @Test
+  void springRefresh_tradesWaitsOnHotKeysForLoads() {
+    JsonNode report = measure(tiny(2, 100, 1), EnumSet.of(Figure.SPRING_REFRESH));
+
+    for (String option : List.of("early-refresh, ", "early-refresh-at, ")) {
+      assertThat(paddock(report, "spring-refresh", option + "waits"))
+          .as(option)
+          .isLessThan(baseline(report, "spring-refresh", option + "waits"));
+      // Ten seconds at 600 calls a second, with a GET each.
+      assertThat(paddock(report, "spring-refresh", option + "commands")).isGreaterThan(5_500);
+    }
+    assertThat(paddock(report, "spring-refresh", "early-refresh-at, loads"))
+        .isGreaterThan(baseline(report, "spring-refresh", "early-refresh-at, loads"));
+    assertThat(line(report, "spring-refresh", "hit").get("ratio").asDouble()).isPositive();
   }
 
   @Test

@@ -1,0 +1,116 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/**
+ * Early refresh of an adopted cache under Zipf traffic. Three fleets get the very same calls at the
+ * same time, so their counts differ by the option and not by chance.
+ */
+final class SpringRefresh {
+  static final Map<String, String> NEAR_EXPIRY = Map.of("early-refresh", "1");
+
+  private static final Map<String, String> AT_FRACTION = Map.of("early-refresh-at", "0.7");
+  private static final int CALLS_PER_SECOND = 600;
+  private static final int LOADS_PER_TTL = 50;
+  private static final long SEED = 1;
+
+  private final Scale scale;
+  private final SplittableRandom random = new SplittableRandom(SEED);
+
+  /** The cumulative weights of the keys, where that of rank n is 1/n. */
+  private final double[] popularity = new double[ZipfFleet.KEYS];
+
+  private SpringRefresh(Scale scale) {
+    this.scale = scale;
+    Arrays.setAll(popularity, key -> 1.0 / (key + 1));
+    Arrays.parallelPrefix(popularity, Double::sum);
+  }
+
+  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
+    List<Line> lines = new ArrayList<>(new SpringRefresh(bench.scale()).compare(bench));
+    try (WorkerProcess worker = bench.startWorker()) {
+      SpringAdoption.warm(bench, worker, Way.ADOPTED_REFRESHING);
+      lines.add(
+          Rows.REFRESHING_HIT.of(
+              Throughput.compare(bench, worker, Way.ADOPTED_REFRESHING, Way.ANNOTATED, 16, false)));
+    }
+    return lines;
+  }
+
+  private List<Line> compare(Bench bench) throws InterruptedException {
+    Duration ttl = Duration.ofMillis(LOADS_PER_TTL * scale.loadMillis());
+    try (ZipfFleet baseline = new ZipfFleet(scale, ttl, Map.of());
+        ZipfFleet nearExpiry = new ZipfFleet(scale, ttl, NEAR_EXPIRY);
+        ZipfFleet atFraction = new ZipfFleet(scale, ttl, AT_FRACTION)) {
+      List<ZipfFleet> fleets = List.of(baseline, nearExpiry, atFraction);
+      // A new JVM with empty caches would fall behind at the full rate, and time out.
+      for (int divisor : List.of(8, 4, 2, 1)) {
+        send(fleets, CALLS_PER_SECOND / divisor, ttl.toMillis() / 2);
+      }
+      fleets.forEach(ZipfFleet::startCounting);
+      send(fleets, CALLS_PER_SECOND, ttl.toMillis() * scale.trafficTtls());
+      ZipfFleet.Counts without = baseline.finish();
+      ZipfFleet.Counts near = nearExpiry.finish();
+      ZipfFleet.Counts at = atFraction.finish();
+      bench.say(
+          "  without: "
+              + without
+              + "\n  "
+              + NEAR_EXPIRY
+              + ": "
+              + near
+              + "\n  "
+              + AT_FRACTION
+              + ": "
+              + at);
+      List<Line> lines = new ArrayList<>(lines(Rows.EARLY_REFRESH, near, without));
+      lines.addAll(lines(Rows.EARLY_REFRESH_AT, at, without));
+      return lines;
+    }
+  }
+
+  /** Sends calls at random intervals, without waiting for their results. */
+  private void send(List<ZipfFleet> fleets, int perSecond, long millis)
+      throws InterruptedException {
+    long start = System.nanoTime();
+    double meanGap = (double) SECONDS.toNanos(1) / perSecond;
+    for (long due = 0;
+        due < MILLISECONDS.toNanos(millis);
+        due += Math.round(meanGap * random.nextExponential())) {
+      NANOSECONDS.sleep(start + due - System.nanoTime());
+      int instance = random.nextInt(scale.processes());
+      int found =
+          Arrays.binarySearch(popularity, random.nextDouble(popularity[popularity.length - 1]));
+      int key = found < 0 ? -found - 1 : found;
+      fleets.forEach(fleet -> fleet.call(instance, key));
+    }
+  }
+
+  private static List<Line> lines(
+      Rows.Refresh rows, ZipfFleet.Counts with, ZipfFleet.Counts without) {
+    return List.of(
+        rows.waits().ofCounts(with.hotWaits(), without.hotWaits()),
+        rows.commands().of(pair(with.commands(), without.commands())),
+        rows.loads().of(pair(with.loads(), without.loads())));
+  }
+
+  private static Pairs pair(double with, double without) {
+    Pairs pair = new Pairs();
+    pair.add(with, without);
+    return pair;
+  }
+}
