@@ -5,6 +5,7 @@
 package dev.paddock.cli.demo;
 
 import dev.paddock.cli.process.Json;
+import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.cluster.api.sync.RedisClusterCommands;

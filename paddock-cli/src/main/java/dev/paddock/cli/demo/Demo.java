@@ -5,6 +5,7 @@
 package dev.paddock.cli.demo;
 
 import dev.paddock.cli.process.Shutdown;
+import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanIterator;

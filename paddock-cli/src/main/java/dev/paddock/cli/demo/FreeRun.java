@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
+import dev.paddock.testkit.internal.WallClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
+import dev.paddock.testkit.internal.WallClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

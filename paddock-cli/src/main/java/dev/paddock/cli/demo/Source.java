@@ -5,6 +5,7 @@
 package dev.paddock.cli.demo;
 
 import dev.paddock.cli.demo.Leaderboard.Post;
+import dev.paddock.testkit.internal.WallClock;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -9,6 +9,7 @@ import dev.paddock.Paddock;
 import dev.paddock.StoreException;
 import dev.paddock.cli.process.Instructions;
 import dev.paddock.cli.process.Json;
+import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.cluster.api.sync.RedisClusterCommands;
 import java.io.PrintStream;
 import java.time.Duration;

@@ -4,8 +4,10 @@
  */
 package dev.paddock.cli.demo;
 
-import dev.paddock.cli.process.ChildJvm;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.process.Subcommands;
+import dev.paddock.testkit.internal.ChildJvm;
+import dev.paddock.testkit.internal.WallClock;
 import java.io.IOException;
 import java.io.PrintStream;
 
@@ -34,10 +36,10 @@ final class WorkerProcess {
       throws IOException {
     int number = hello.process();
     ChildJvm process =
-        ChildJvm.start(
+        Subcommands.start(
             "process " + number,
             "worker",
-            new ChildJvm.Ear() {
+            new ChildJvm.Listener() {
               @Override
               public void line(String line) {
                 journal.add(number, Json.read(line, Report.class));

@@ -11,7 +11,7 @@ import dev.paddock.Codecs;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
-import dev.paddock.cli.process.ChildJvm;
+import dev.paddock.cli.process.Subcommands;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.time.Duration;
@@ -63,7 +63,7 @@ final class ToolPicture {
   }
 
   private static String run(String command, String uri) throws IOException, InterruptedException {
-    ProcessBuilder builder = ChildJvm.builder(command.split(" ", -1));
+    ProcessBuilder builder = Subcommands.builder(command.split(" ", -1));
     builder.environment().keySet().removeAll(List.of("NO_COLOR", "PADDOCK_REDIS_PASSWORD"));
     builder.environment().put("CLICOLOR_FORCE", "1");
     builder.environment().put("PADDOCK_REDIS_URI", uri);

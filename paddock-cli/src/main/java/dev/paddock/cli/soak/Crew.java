@@ -4,8 +4,9 @@
  */
 package dev.paddock.cli.soak;
 
-import dev.paddock.cli.process.ChildJvm;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.process.Subcommands;
+import dev.paddock.testkit.internal.ChildJvm;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -108,7 +109,7 @@ final class Crew implements AutoCloseable {
       Worker worker = new Worker(slot + "." + started);
       started++;
       worker.process =
-          ChildJvm.start("worker " + worker.name, "soak-worker", ear(worker), complaints);
+          Subcommands.start("worker " + worker.name, "soak-worker", listener(worker), complaints);
       Links own = links.get(slot);
       worker.process.say(
           Json.write(
@@ -126,8 +127,8 @@ final class Crew implements AutoCloseable {
     }
   }
 
-  private ChildJvm.Ear ear(Worker worker) {
-    return new ChildJvm.Ear() {
+  private ChildJvm.Listener listener(Worker worker) {
+    return new ChildJvm.Listener() {
       @Override
       public void line(String line) {
         Said said = Json.read(line, Said.class);

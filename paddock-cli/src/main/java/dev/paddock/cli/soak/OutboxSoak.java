@@ -5,11 +5,12 @@
 package dev.paddock.cli.soak;
 
 import dev.paddock.Paddock;
-import dev.paddock.cli.process.ChildJvm;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.process.Subcommands;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.ChildJvm;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -201,8 +202,8 @@ final class OutboxSoak {
   }
 
   private void startWriter() throws IOException, InterruptedException {
-    ChildJvm.Ear ear =
-        new ChildJvm.Ear() {
+    ChildJvm.Listener listener =
+        new ChildJvm.Listener() {
           @Override
           public void line(String line) {
             if (line.equals(OutboxWriter.READY)) {
@@ -224,7 +225,7 @@ final class OutboxSoak {
           }
         };
     started++;
-    ChildJvm writer = ChildJvm.start("writer " + started, "soak-worker", ear, progress);
+    ChildJvm writer = Subcommands.start("writer " + started, "soak-worker", listener, progress);
     writers.add(writer);
     instruct(writer, false);
     if (!ready.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS) || writerFailed) {

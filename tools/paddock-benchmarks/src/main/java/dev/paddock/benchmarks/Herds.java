@@ -5,6 +5,7 @@
 package dev.paddock.benchmarks;
 
 import dev.paddock.testkit.CommandCounter;
+import dev.paddock.testkit.internal.WallClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

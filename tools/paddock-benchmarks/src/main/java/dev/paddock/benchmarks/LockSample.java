@@ -4,6 +4,7 @@
  */
 package dev.paddock.benchmarks;
 
+import dev.paddock.testkit.internal.WallClock;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -6,6 +6,7 @@ package dev.paddock.benchmarks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.testkit.internal.WallClock;
 import io.lettuce.core.ScriptOutputType;
 import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;

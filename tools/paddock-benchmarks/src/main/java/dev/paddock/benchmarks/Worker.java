@@ -10,6 +10,7 @@ import dev.paddock.Loader;
 import dev.paddock.Paddock;
 import dev.paddock.redis.jedis.JedisRedis;
 import dev.paddock.redis.lettuce.LettuceRedis;
+import dev.paddock.testkit.internal.WallClock;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,68 +4,53 @@
  */
 package dev.paddock.benchmarks;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.BufferedReader;
-import java.io.BufferedWriter;
+import dev.paddock.testkit.internal.ChildJvm;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import tools.jackson.core.JacksonException;
 
 /** A worker as the coordinator sees it. */
 final class WorkerProcess implements AutoCloseable {
-  private static final long FAREWELL_SECONDS = 5;
-
-  private final Process process;
-  private final BufferedWriter orders;
   private final BlockingQueue<Report> reports = new LinkedBlockingQueue<>();
+  private final ChildJvm process;
 
-  private WorkerProcess(Process process) {
-    this.process = process;
-    this.orders = process.outputWriter(UTF_8);
+  private WorkerProcess(List<String> jvmOptions) throws IOException {
+    process =
+        ChildJvm.start(
+            "worker",
+            ChildJvm.builder(jvmOptions, BenchmarkCommand.class.getName(), "worker")
+                .redirectError(ProcessBuilder.Redirect.INHERIT),
+            new ChildJvm.Listener() {
+              @Override
+              public void line(String line) {
+                reports.add(Json.read(line, Report.class));
+              }
+
+              @Override
+              public void garbled(String message) {
+                reports.add(new Report.Failed("its reports can't be read: " + message));
+              }
+
+              @Override
+              public void gone() {
+                reports.add(new Report.Failed("the process has ended"));
+              }
+            });
   }
 
   /** Starts a worker: the same program in another process. It is not ready yet. */
-  static WorkerProcess start(Order.Hello hello, List<String> jvmArguments) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(jvmArguments);
-    command.add("-cp");
-    command.add(System.getProperty("java.class.path"));
-    command.add(BenchmarkCommand.class.getName());
-    command.add("worker");
-    WorkerProcess worker =
-        new WorkerProcess(
-            new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
-    Thread reader = new Thread(worker::readReports, "worker-reports");
-    reader.setDaemon(true);
-    reader.start();
+  static WorkerProcess start(Order.Hello hello, List<String> jvmOptions) throws IOException {
+    WorkerProcess worker = new WorkerProcess(jvmOptions);
     worker.send(hello);
     return worker;
   }
 
-  private void readReports() {
-    try (BufferedReader reader = process.inputReader(UTF_8)) {
-      for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        reports.add(Json.read(line, Report.class));
-      }
-    } catch (IOException | JacksonException e) {
-      reports.add(new Report.Failed("its reports can't be read: " + e.getMessage()));
-    }
-    reports.add(new Report.Failed("the process has ended"));
-  }
-
   void send(Order order) {
     try {
-      orders.write(Json.write(order));
-      orders.newLine();
-      orders.flush();
+      process.say(Json.write(order));
     } catch (IOException e) {
       throw new BenchmarkException("could not write to a worker: " + e.getMessage(), e);
     }
@@ -89,23 +74,12 @@ final class WorkerProcess implements AutoCloseable {
 
   /** Ends it without delay. */
   void destroy() {
-    process.destroyForcibly();
+    process.destroy();
   }
 
   @Override
   public void close() {
-    try {
-      send(new Order.Bye());
-      orders.close();
-      if (process.waitFor(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-        return;
-      }
-    } catch (IOException | BenchmarkException e) {
-      // It has ended by itself, or will be ended now.
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    destroy();
-    process.onExit().join();
+    process.sayGoodbye(Json.write(new Order.Bye()));
+    process.awaitEnd();
   }
 }

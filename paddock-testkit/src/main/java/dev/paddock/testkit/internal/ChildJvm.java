@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.cli.process;
+package dev.paddock.testkit.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -15,33 +15,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This program in another process, which talks in lines: it hears them on its standard input and
- * says them on its standard output. It can be killed, stopped and let go on. Thread-safe but for
- * {@link #pause()} and {@link #resume()}, which one thread calls in turn.
+ * Another JVM on this one's class path, which exchanges lines on its standard input and output. It
+ * can be killed, paused and resumed. This class is thread-safe, except that one thread has to call
+ * {@link #pause()} and {@link #resume()} in turn.
  */
+@NullMarked
 public final class ChildJvm {
   private static final long FAREWELL_SECONDS = 5;
 
-  /** Hears what a process says. Called by one thread. */
-  public interface Ear {
-    /**
-     * The process has said something.
-     *
-     * @param line what
-     */
+  /** Receives the standard output of a process, on one thread. */
+  public interface Listener {
+    /** The process has printed a line. */
     void line(String line);
 
-    /**
-     * What it says can't be read or understood. It will not be listened to any more.
-     *
-     * @param message why
-     */
+    /** The output can't be read, or {@link #line} has thrown. No more lines follow. */
     void garbled(String message);
 
-    /** The process has ended, and nobody had ended it. */
+    /** The process has ended unexpectedly. */
     void gone();
   }
 
@@ -57,42 +52,37 @@ public final class ChildJvm {
     this.input = process.outputWriter(UTF_8);
   }
 
+  /** Prepares a JVM that runs a main class. */
+  public static ProcessBuilder builder(
+      List<String> jvmOptions, String mainClass, String... arguments) {
+    List<String> words = new ArrayList<>();
+    words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    words.addAll(jvmOptions);
+    words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
+    words.addAll(List.of(arguments));
+    return new ProcessBuilder(words);
+  }
+
   /**
-   * Starts the program.
+   * Starts a process. The caller redirects its standard error, or calls {@link #forwardErrors}.
    *
-   * @param name what it is called in messages: {@code "process 3"}
-   * @param command the command of the command line that it runs
-   * @param ear hears it
-   * @param complaints takes what it prints on its standard error
-   * @return the process
+   * @param name its name in messages, such as {@code "process 3"}
    * @throws IOException if it can't be started
    */
-  public static ChildJvm start(String name, String command, Ear ear, PrintStream complaints)
+  public static ChildJvm start(String name, ProcessBuilder builder, Listener listener)
       throws IOException {
-    // Not inherited: it would hold this process's own standard error open.
-    ChildJvm child = new ChildJvm(name, builder(command).start());
-    inBackground(name, () -> child.listen(ear));
-    inBackground(name + " complaints", () -> child.passComplaintsOn(complaints));
+    ChildJvm child = new ChildJvm(name, builder.start());
+    inBackground(name, () -> child.listen(listener));
     return child;
   }
 
   /**
-   * Prepares another JVM of this program.
+   * Copies its standard error in the background.
    *
-   * @param arguments of the program
-   * @return what starts it
+   * @param stop is asked before each burst of lines, and ends the copying if it returns true
    */
-  public static ProcessBuilder builder(String... arguments) {
-    List<String> words = new ArrayList<>();
-    words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    words.add("-Xmx256m");
-    words.add("-XX:+UseSerialGC");
-    words.add("-XX:TieredStopAtLevel=1");
-    words.add("-cp");
-    words.add(System.getProperty("java.class.path"));
-    words.add("dev.paddock.cli.PaddockCommand");
-    words.addAll(List.of(arguments));
-    return new ProcessBuilder(words);
+  public void forwardErrors(PrintStream target, BooleanSupplier stop) {
+    inBackground(name + " errors", () -> copyErrors(target, stop));
   }
 
   private static void inBackground(String name, Runnable task) {
@@ -101,53 +91,49 @@ public final class ChildJvm {
     thread.start();
   }
 
-  private void listen(Ear ear) {
+  private void listen(Listener listener) {
     try (BufferedReader reader = process.inputReader(UTF_8)) {
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        ear.line(line);
+        listener.line(line);
       }
     } catch (IOException | RuntimeException e) {
       if (!expectedToEnd.get()) {
-        ear.garbled(String.valueOf(e.getMessage()));
+        listener.garbled(String.valueOf(e.getMessage()));
       }
     }
     if (!expectedToEnd.get()) {
-      ear.gone();
+      listener.gone();
     }
   }
 
-  private void passComplaintsOn(PrintStream complaints) {
+  private void copyErrors(PrintStream target, BooleanSupplier stop) {
     try (BufferedReader reader = process.errorReader(UTF_8)) {
       boolean goesOn = false;
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        if (!goesOn && Shutdown.comesSoon()) {
+        if (!goesOn && stop.getAsBoolean()) {
           return;
         }
-        complaints.println(line);
+        target.println(line);
         goesOn = reader.ready();
       }
     } catch (IOException e) {
       if (!expectedToEnd.get()) {
-        complaints.println("Cannot read the output of " + name + ": " + e.getMessage());
+        target.println("Cannot read the output of " + name + ": " + e.getMessage());
       }
     }
   }
 
-  /**
-   * Tells whether it runs; a stopped one does.
-   *
-   * @return false after its end
-   */
+  /** Returns its process id. */
+  public long pid() {
+    return process.pid();
+  }
+
+  /** Returns whether it is running or paused. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /**
-   * Says something to it.
-   *
-   * @param line what
-   * @throws IOException if it does not listen any more
-   */
+  /** Writes a line to its standard input. */
   public void say(String line) throws IOException {
     input.write(line);
     input.newLine();
@@ -206,7 +192,7 @@ public final class ChildJvm {
   /**
    * Asks it to end.
    *
-   * @param farewell the last line that it hears
+   * @param farewell the last line of its input
    */
   public void sayGoodbye(String farewell) {
     expectedToEnd.set(true);
@@ -228,7 +214,7 @@ public final class ChildJvm {
   public void awaitEnd() {
     try {
       if (!process.waitFor(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
-        process.destroyForcibly();
+        process.destroyForcibly().waitFor();
       }
     } catch (InterruptedException e) {
       process.destroyForcibly();
