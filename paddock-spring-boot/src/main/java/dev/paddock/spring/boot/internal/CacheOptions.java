@@ -217,9 +217,8 @@ public final class CacheOptions {
   public static void apply(
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
     applyLoadLimit(cache, properties, builder);
-    CacheSettings own = properties.getCaches().get(cache);
     for (Option<?> option : ALL) {
-      option.apply(cache, own, properties.getDefaults(), builder);
+      option.apply(cache, properties, builder);
     }
   }
 
@@ -234,7 +233,7 @@ public final class CacheOptions {
     }
     for (Option<?> option : ALL) {
       if (names.contains(option.name)) {
-        option.apply(cache, properties.getCaches().get(cache), properties.getDefaults(), builder);
+        option.apply(cache, properties, builder);
       }
     }
   }
@@ -246,8 +245,8 @@ public final class CacheOptions {
       CacheBuilder<Object, Object> builder,
       Set<String> names) {
     for (Option<?> option : ALL) {
-      if (names.contains(option.name)) {
-        option.apply(cache, properties.getCaches().get(cache), new CacheSettings(), builder);
+      if (names.contains(option.name) && own(cache, properties, option.value).isPresent()) {
+        option.apply(cache, properties, builder);
       }
     }
   }
@@ -303,9 +302,24 @@ public final class CacheOptions {
   /** Returns a cache's own value of a property, else the one for all caches. */
   public static <T> Optional<T> get(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
-    CacheSettings own = properties.getCaches().get(cache);
-    T value = own == null ? null : setting.apply(own);
-    return Optional.ofNullable(value != null ? value : setting.apply(properties.getDefaults()));
+    return own(cache, properties, setting)
+        .or(() -> Optional.ofNullable(setting.apply(properties.getDefaults())));
+  }
+
+  /** Returns the value of a property that is set for this very cache. */
+  public static <T> Optional<T> own(
+      String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
+    return Optional.ofNullable(properties.getCaches().get(cache)).map(setting);
+  }
+
+  /** Returns the full name of the property that {@link #get} takes its value from. */
+  public static <T> String source(
+      String cache,
+      PaddockProperties properties,
+      String name,
+      Function<CacheSettings, @Nullable T> setting) {
+    boolean own = own(cache, properties, setting).isPresent();
+    return (own ? "paddock.caches." + cache : "paddock.defaults") + "." + name;
   }
 
   private static int bytes(DataSize size) {
@@ -322,24 +336,15 @@ public final class CacheOptions {
       BiConsumer<CacheBuilder<Object, Object>, T> setter,
       Function<CacheConfiguration<?, ?>, @Nullable Object> inForce) {
 
-    void apply(
-        String cache,
-        @Nullable CacheSettings own,
-        CacheSettings defaults,
-        CacheBuilder<Object, Object> builder) {
-      String property = "paddock.caches." + cache + "." + name;
-      T chosen = own == null ? null : value.apply(own);
-      if (chosen == null) {
-        property = "paddock.defaults." + name;
-        chosen = value.apply(defaults);
-      }
+    void apply(String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
+      T chosen = get(cache, properties, value).orElse(null);
       if (chosen == null) {
         return;
       }
       try {
         setter.accept(builder, chosen);
       } catch (IllegalArgumentException e) {
-        throw new InvalidPropertyException(property, chosen, e);
+        throw new InvalidPropertyException(source(cache, properties, name, value), chosen, e);
       }
     }
   }

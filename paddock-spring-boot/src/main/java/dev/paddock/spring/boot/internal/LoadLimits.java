@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal;
 import dev.paddock.LoadLimit;
 import dev.paddock.spring.boot.LoadLimitSettings;
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -27,17 +28,15 @@ public final class LoadLimits {
 
   /** Returns the limit of a cache, or null if it has none. */
   static @Nullable LoadLimit forCache(String cache, PaddockProperties properties) {
-    PaddockProperties.CacheSettings own = properties.getCaches().get(cache);
-    String ownName = own == null ? null : own.getLoadLimit();
-    String name = ownName != null ? ownName : properties.getDefaults().getLoadLimit();
-    if (name == null || name.isEmpty()) {
+    String name = CacheOptions.get(cache, properties, CacheSettings::getLoadLimit).orElse("");
+    if (name.isEmpty()) {
       return null;
     }
     LoadLimitSettings settings = properties.getLoadLimits().get(name);
     Integer permits = settings == null ? null : settings.getPermits();
     if (settings == null || permits == null) {
       throw new InvalidPropertyException(
-          (ownName != null ? "paddock.caches." + cache : "paddock.defaults") + ".load-limit",
+          CacheOptions.source(cache, properties, "load-limit", CacheSettings::getLoadLimit),
           name,
           new IllegalArgumentException("set paddock.load-limits." + name + ".permits"));
     }

@@ -6,7 +6,6 @@ package dev.paddock.spring.boot.internal;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -55,12 +54,6 @@ public final class Workers {
           .completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
           .join();
     }
-  }
-
-  /** Strips the wrappers that dependent stages put around a failure. */
-  public static Throwable unwrap(Throwable failure) {
-    Throwable cause = failure.getCause();
-    return failure instanceof CompletionException && cause != null ? unwrap(cause) : failure;
   }
 
   /** Starts a task, turning what it throws into a failed future. */

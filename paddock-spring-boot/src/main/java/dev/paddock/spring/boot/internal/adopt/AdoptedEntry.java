@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.adopt;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
@@ -183,7 +184,7 @@ public final class AdoptedEntry implements ProtectedEntry {
     return loaded
         .handle(
             (value, failure) -> {
-              Throwable cause = failure == null ? null : Workers.unwrap(failure);
+              Throwable cause = failure == null ? null : Completions.unwrap(failure);
               if (cause != null && Outcome.isCancellation(cause)) {
                 grant.giveUp();
               }
@@ -194,7 +195,7 @@ public final class AdoptedEntry implements ProtectedEntry {
                 finished.handleAsync(
                     (ignored, failure) -> {
                       if (failure != null
-                          && Workers.unwrap(failure) instanceof RuntimeException error) {
+                          && Completions.unwrap(failure) instanceof RuntimeException error) {
                         putErrors.accept(error);
                       }
                       return true;

@@ -78,8 +78,7 @@ public final class AdoptedOptions {
   }
 
   private <T> @Nullable T own(Function<CacheSettings, @Nullable T> setting) {
-    CacheSettings own = properties.getCaches().get(name);
-    return own == null ? null : setting.apply(own);
+    return CacheOptions.own(name, properties, setting).orElse(null);
   }
 
   void apply(CacheBuilder<Object, Object> builder) {

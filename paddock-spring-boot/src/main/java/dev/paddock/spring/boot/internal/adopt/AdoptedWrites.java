@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.adopt;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes;
@@ -275,7 +276,7 @@ record AdoptedWrites(WriterBinding writer, AdoptedCache cache) implements Commit
     try {
       revoked.getNow(null);
     } catch (CompletionException e) {
-      throw Workers.unwrap(e);
+      throw Completions.unwrap(e);
     }
     Workers.awaitQuietly(write.turn(), SCAN_WAIT);
     Object result = command.run();

@@ -8,8 +8,8 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Claim;
-import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.load.Outcome;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
 import java.util.concurrent.CancellationException;
@@ -26,7 +26,7 @@ final class ClaimAnswers {
     try {
       answer = ended.join();
     } catch (CompletionException | CancellationException e) {
-      throw translate(Workers.unwrap(e), cache);
+      throw translate(Completions.unwrap(e), cache);
     }
     if (answer instanceof Claim.Value value) {
       return value.bytes();

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.adopt;
 
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.internal.async.Completions;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ final class ClientFailures {
   private ClientFailures() {}
 
   static boolean isTimeout(Throwable failure) {
-    Throwable thrown = Workers.unwrap(failure);
+    Throwable thrown = Completions.unwrap(failure);
     return thrown instanceof QueryTimeoutException
         || ((thrown instanceof RedisConnectionFailureException
                 || thrown instanceof RedisSystemException)

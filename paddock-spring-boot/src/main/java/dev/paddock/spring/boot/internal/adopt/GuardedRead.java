@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.adopt;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Circuit;
-import dev.paddock.spring.boot.internal.Workers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -75,7 +75,7 @@ final class GuardedRead {
           if (failure == null) {
             onAnswer();
           } else {
-            onFailure(Workers.unwrap(failure), retrieveAgain);
+            onFailure(Completions.unwrap(failure), retrieveAgain);
           }
         });
   }

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spring.boot.internal.Workers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -118,7 +119,7 @@ public final class FactoryRoute {
 
   /** Whether a failure means that Redis is unreachable, so that another command would wait too. */
   public static boolean isOutage(Throwable failure) {
-    Throwable cause = Workers.unwrap(failure);
+    Throwable cause = Completions.unwrap(failure);
     return cause instanceof QueryTimeoutException
         || cause instanceof DataAccessResourceFailureException
         || cause instanceof IllegalStateException; // The factory is stopped.

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
@@ -162,7 +162,7 @@ final class AsyncResults {
           if (failure == null) {
             result.complete(value);
           } else {
-            Throwable cause = Workers.unwrap(failure);
+            Throwable cause = Completions.unwrap(failure);
             result.completeExceptionally(
                 cause instanceof ThrowableWrapper wrapper ? wrapper.getOriginal() : cause);
           }

@@ -7,9 +7,10 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.async.CallerContext;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.adopt.AdoptedEntry;
 import dev.paddock.spring.boot.internal.adopt.CustomWriterEntry;
 import dev.paddock.spring.boot.internal.adopt.DueHit;
@@ -17,7 +18,6 @@ import dev.paddock.spring.boot.internal.adopt.ForeignCache;
 import dev.paddock.spring.boot.internal.adopt.WriterRead;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
-import dev.paddock.spring.boot.internal.load.CallerContext;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
@@ -431,7 +431,7 @@ public final class CachedCall implements CacheOperationInvoker {
             .whenComplete(
                 (value, failure) -> {
                   if (failure != null
-                      && Workers.unwrap(failure) instanceof TooManyLoadsException refused) {
+                      && Completions.unwrap(failure) instanceof TooManyLoadsException refused) {
                     refusal = refused;
                   }
                 }));

@@ -7,11 +7,11 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
-import dev.paddock.spring.boot.internal.load.CallerContext;
 import dev.paddock.spring.boot.internal.load.Outcome;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheProblem;
 import dev.paddock.Paddock;
+import dev.paddock.internal.async.CallerContext;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.LoadLimits;
@@ -16,7 +17,7 @@ import dev.paddock.spring.boot.internal.adopt.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adopt.Adoption;
 import dev.paddock.spring.boot.internal.adopt.ForeignCaches;
 import dev.paddock.spring.boot.internal.load.CallTrace;
-import dev.paddock.spring.boot.internal.load.CallerContext;
+import dev.paddock.spring.boot.internal.load.TaskDecorators;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
 import dev.paddock.spring.boot.internal.manager.SpringKeys;
 import java.lang.reflect.Method;
@@ -70,7 +71,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
         SingletonSupplier.of(
             () ->
                 Optional.ofNullable(
-                    CallerContext.decorator(beans.getBeanProvider(TaskDecorator.class))));
+                    TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
   }
 
   @Override
@@ -145,7 +146,7 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   }
 
   CallerContext captureContext() {
-    return CallerContext.capture(decorator.obtain().orElse(null));
+    return TaskDecorators.capture(decorator.obtain().orElse(null));
   }
 
   /** Starts the trace of a call that this thread is making. */

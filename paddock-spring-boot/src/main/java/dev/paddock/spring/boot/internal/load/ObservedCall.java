@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.WaitObserver;
-import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.internal.async.Completions;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Span;
@@ -138,7 +138,7 @@ final class ObservedCall extends CallTrace {
   }
 
   private static void fail(Observation observation, Throwable failure) {
-    Throwable cause = Outcome.original(Workers.unwrap(failure));
+    Throwable cause = Outcome.original(Completions.unwrap(failure));
     if (cause instanceof CancellationException) {
       stop(observation, "cancelled");
     } else {

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.load;
 import dev.paddock.FillTimeoutException;
 import dev.paddock.LoadLimit;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
@@ -93,7 +94,7 @@ public final class Permits {
     try {
       return answer.join() instanceof Grant grant ? grant : null;
     } catch (CompletionException e) {
-      Throwable cause = Workers.unwrap(e);
+      Throwable cause = Completions.unwrap(e);
       if (cause instanceof TooManyLoadsException || cause instanceof FillTimeoutException) {
         throw (RuntimeException) cause;
       }

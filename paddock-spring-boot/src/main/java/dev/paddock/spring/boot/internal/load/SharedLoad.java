@@ -6,6 +6,8 @@ package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.LoadLimit;
 import dev.paddock.internal.aside.RunningLoad;
+import dev.paddock.internal.async.CallerContext;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.Workers;
@@ -158,7 +160,7 @@ public final class SharedLoad {
     cancelled.thenRun(() -> attempt.cancel(false));
     return attempt.exceptionallyCompose(
         failure -> {
-          Cache.ValueWrapper answer = recover(Workers.unwrap(failure));
+          Cache.ValueWrapper answer = recover(Completions.unwrap(failure));
           return answer != null
               ? CompletableFuture.completedFuture(answer.get())
               : retrieve(method, context, cancelled);
@@ -180,7 +182,8 @@ public final class SharedLoad {
       Supplier<CompletableFuture<@Nullable Object>> method) {
     begin();
     return Workers.start(() -> within(method))
-        .handle((value, failure) -> end(value, failure == null ? null : Workers.unwrap(failure)));
+        .handle(
+            (value, failure) -> end(value, failure == null ? null : Completions.unwrap(failure)));
   }
 
   private <T extends @Nullable Object> T uncached(Supplier<T> method) {

@@ -102,12 +102,11 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   private Cache make(String name) {
     PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
-    PaddockProperties.CacheSettings defaults = properties.getDefaults();
     ValueTypes types = methods.types(name);
     if (own != null) {
       declareTypes(name, own, types);
     }
-    types.open(codecs, schemaVersion(name, own, defaults), loader, packages);
+    types.open(codecs, schemaVersion(name), loader, packages);
     CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
     CacheOptions.apply(name, properties, builder);
     customizers.forEach(each -> each.customize(name, builder));
@@ -207,19 +206,11 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     }
   }
 
-  private static int schemaVersion(
-      String name,
-      PaddockProperties.@Nullable NamedCacheSettings own,
-      PaddockProperties.CacheSettings defaults) {
-    Integer version = own == null ? null : own.getSchemaVersion();
-    String property = "paddock.caches." + name + ".schema-version";
-    if (version == null) {
-      version = defaults.getSchemaVersion();
-      property = "paddock.defaults.schema-version";
-    }
-    if (version == null) {
-      return 0;
-    }
+  private int schemaVersion(String name) {
+    Function<PaddockProperties.CacheSettings, @Nullable Integer> setting =
+        PaddockProperties.CacheSettings::getSchemaVersion;
+    int version = CacheOptions.get(name, properties, setting).orElse(0);
+    String property = CacheOptions.source(name, properties, "schema-version", setting);
     if (version < 0 || version > 999_999_999) {
       throw new InvalidPropertyException(
           property,

@@ -12,6 +12,7 @@ import dev.paddock.Lookup;
 import dev.paddock.RecursiveLoadException;
 import dev.paddock.StoreException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.NativeCaching;
@@ -257,10 +258,7 @@ public final class SpringCache implements Cache, NativeCaching {
   /** What the loader threw, here or for another caller; else why there is no value. */
   private static Throwable causeOf(LoadFailedException e) {
     Throwable cause = e.getCause();
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause == null ? e : cause;
+    return cause == null ? e : Completions.unwrap(cause);
   }
 
   /**
@@ -297,10 +295,10 @@ public final class SpringCache implements Cache, NativeCaching {
               if (failure == null) {
                 return wrapped(found);
               }
-              if (unwrapped(failure) instanceof StoreException) {
+              if (Completions.unwrap(failure) instanceof StoreException) {
                 return null;
               }
-              throw new CompletionException(unwrapped(failure));
+              throw new CompletionException(Completions.unwrap(failure));
             });
   }
 
@@ -346,7 +344,7 @@ public final class SpringCache implements Cache, NativeCaching {
             started(valueLoader)
                 .exceptionallyCompose(
                     failure ->
-                        unwrapped(failure) instanceof UnstoredResult vetoed
+                        Completions.unwrap(failure) instanceof UnstoredResult vetoed
                             ? CompletableFuture.completedFuture(vetoed)
                             : CompletableFuture.failedFuture(failure))
                 .thenApply(value -> load.offer(withoutNullMarker(value), context));
@@ -388,7 +386,7 @@ public final class SpringCache implements Cache, NativeCaching {
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
-                    Throwable cause = unwrapped(failure);
+                    Throwable cause = Completions.unwrap(failure);
                     result.completeExceptionally(
                         cause instanceof LoadFailedException failed ? causeOf(failed) : cause);
                   }
@@ -411,12 +409,6 @@ public final class SpringCache implements Cache, NativeCaching {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
-  }
-
-  private static Throwable unwrapped(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 
   @Override
