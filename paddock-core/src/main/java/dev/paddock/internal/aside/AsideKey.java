@@ -10,6 +10,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -128,7 +129,7 @@ public interface AsideKey<V> {
   }
 
   /** Notes a change of the key. A transaction repeats the fence when it commits. */
-  default void onChange(Runnable fence) {}
+  default void onChange(Supplier<CompletableFuture<?>> fence) {}
 
   /** With {@link Timing#AT_COMMIT}: runs the fill after the commit, or else ends the grant. */
   default void fillAtCommit(Grant grant, Runnable fill) {

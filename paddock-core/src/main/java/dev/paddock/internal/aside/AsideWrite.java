@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One put or delete: the application's own command, within the engine's order of writes. */
@@ -32,12 +33,12 @@ record AsideWrite<V>(AsideKey<V> key) {
       return;
     }
     Writes writes = Coordinator.of(engine).writes();
-    Runnable fence = () -> writes.fence(change(null)).settled().join();
+    Supplier<CompletableFuture<?>> fence = () -> writes.fence(change(null)).settled();
     RunningLoad.onChange(key.id());
     key.onChange(fence);
     if (!key.isDirect() || key.holdsConnection()) {
       // No replay: it might reach another tenant's key, or one whose change was rolled back.
-      fence.run();
+      await(fence.get());
       command.run();
       return;
     }

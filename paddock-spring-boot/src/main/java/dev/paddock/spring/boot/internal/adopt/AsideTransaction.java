@@ -11,6 +11,8 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -22,7 +24,7 @@ final class AsideTransaction implements TransactionSynchronization, Ordered {
   private record Fill(Grant grant, Runnable store) {}
 
   private final Set<Object> changed = new HashSet<>();
-  private final Map<Object, Runnable> fences = new LinkedHashMap<>();
+  private final Map<Object, Supplier<CompletableFuture<?>>> fences = new LinkedHashMap<>();
   private final Map<Object, Fill> fills = new HashMap<>();
 
   private AsideTransaction() {}
@@ -49,7 +51,7 @@ final class AsideTransaction implements TransactionSynchronization, Ordered {
   }
 
   /** A load that begins between the change and the commit reads the old row. */
-  void onChange(Object id, Runnable fence) {
+  void onChange(Object id, Supplier<CompletableFuture<?>> fence) {
     changed.add(id);
     fences.put(id, fence);
   }
@@ -72,7 +74,9 @@ final class AsideTransaction implements TransactionSynchronization, Ordered {
 
   @Override
   public void afterCommit() {
-    fences.values().forEach(Runnable::run);
+    CompletableFuture.allOf(
+            fences.values().stream().map(Supplier::get).toArray(CompletableFuture[]::new))
+        .join();
     fences.clear();
     fills.values().forEach(fill -> fill.store.run());
     fills.clear();

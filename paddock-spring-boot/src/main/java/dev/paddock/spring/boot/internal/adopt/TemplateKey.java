@@ -337,7 +337,7 @@ final class TemplateKey<K, V> implements AsideKey<V> {
   }
 
   @Override
-  public void onChange(Runnable fence) {
+  public void onChange(Supplier<CompletableFuture<?>> fence) {
     if (isWritingTransaction()) {
       AsideTransaction.begin().onChange(id(), fence);
     }
