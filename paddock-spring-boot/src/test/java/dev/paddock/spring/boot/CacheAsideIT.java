@@ -288,6 +288,22 @@ final class CacheAsideIT {
     assertThat(stored("k")).isEqualTo("new");
   }
 
+  @Test
+  void sessionThatHoldsAPooledConnection_needsNoSecondOne() {
+    StringRedisTemplate template = on(jedis, new StringRedisTemplate());
+    CacheAside<String, String> aside = aside(jedis, template);
+
+    template.execute(
+        new SessionCallback<String>() {
+          @Override
+          public <K, V> @Nullable String execute(RedisOperations<K, V> operations) {
+            return aside.get("k", TTL, () -> "lease records: " + redis.command("DBSIZE"));
+          }
+        });
+
+    assertThat(stored("k")).isEqualTo("lease records: 0");
+  }
+
   private static List<Object> pipelined(StringRedisTemplate template, Runnable... steps) {
     return template.executePipelined(
         new SessionCallback<Object>() {

@@ -19,6 +19,7 @@ import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
@@ -315,14 +316,15 @@ final class TemplateKey<K, V> implements AsideKey<V> {
     return requireNonNull(template.execute(ask));
   }
 
-  private static Timing timing(RedisConnection connection, boolean managed) {
+  private Timing timing(RedisConnection connection, boolean managed) {
     if (connection.isPipelined()) {
       return Timing.UNKNOWN;
     }
     if (connection.isQueueing()) {
       return managed ? Timing.AT_COMMIT : Timing.UNKNOWN;
     }
-    return Timing.IMMEDIATE;
+    // A herd of such callers would hold the whole pool, and leave the engine no connection.
+    return FactoryStores.isJedisOrRedisson(store().factory()) ? Timing.UNKNOWN : Timing.IMMEDIATE;
   }
 
   private static boolean isWritingTransaction() {
