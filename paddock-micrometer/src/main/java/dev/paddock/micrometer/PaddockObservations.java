@@ -135,13 +135,17 @@ public final class PaddockObservations {
   }
 
   /** The thread is anybody's: what is current there says nothing about the caller. */
+  @SuppressWarnings("try") // A scope is there to be closed.
   private Consumer<WaitEnd> startWait(String cache, @Nullable Observation here) {
     Observation observation =
         Observation.createNotStarted(WAIT_NAME, registry)
             .contextualName("wait for " + cache)
             .lowCardinalityKeyValue("cache", cache);
     observation.getContext().setParentObservation(here);
-    observation.start();
+    // A tracer prefers the thread's current span to the parent observation.
+    try (Observation.Scope scope = here == null ? Observation.Scope.NOOP : here.openScope()) {
+      observation.start();
+    }
     return end -> {
       observation.lowCardinalityKeyValue("end", end.name().toLowerCase(Locale.ROOT));
       observation.stop();

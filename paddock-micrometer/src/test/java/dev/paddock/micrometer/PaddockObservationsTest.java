@@ -13,15 +13,18 @@ import dev.paddock.AsyncLoader;
 import dev.paddock.BulkLoadException;
 import dev.paddock.BulkLoader;
 import dev.paddock.Cache;
+import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.Codecs;
 import dev.paddock.LoadFailedException;
 import dev.paddock.Loader;
+import dev.paddock.WaitObserver;
 import dev.paddock.testkit.InMemoryPaddock;
 import io.micrometer.common.KeyValue;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -101,6 +104,38 @@ final class PaddockObservationsTest {
 
   private Observation request() {
     return Observation.start("request", registry);
+  }
+
+  @Test
+  void wait_onAnotherCallersThread_startsInTheScopeOfItsOwnCaller() {
+    ObservationRegistry own = ObservationRegistry.create();
+    List<String> currentAtStart = new ArrayList<>();
+    own.observationConfig()
+        .observationHandler(
+            new ObservationHandler<Observation.Context>() {
+              @Override
+              public void onStart(Observation.Context context) {
+                if (context.getName().equals("paddock.waiter")) {
+                  currentAtStart.add(own.getCurrentObservation().getContext().getName());
+                }
+              }
+
+              @Override
+              public boolean supportsContext(Observation.Context context) {
+                return true;
+              }
+            });
+    Loader<String, String> loader =
+        Observation.createNotStarted("caller", own)
+            .observe(
+                () ->
+                    PaddockObservations.of(own)
+                        .observed("posts", Loader.<String, String>of(key -> key)));
+
+    Observation.createNotStarted("other", own)
+        .observe(() -> ((WaitObserver) loader).waitBegins().accept(WaitEnd.ANSWERED));
+
+    assertThat(currentAtStart).containsExactly("caller");
   }
 
   @Test
