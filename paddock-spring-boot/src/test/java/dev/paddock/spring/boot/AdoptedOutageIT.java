@@ -14,10 +14,10 @@ import static org.springframework.data.redis.cache.RedisCacheWriter.nonLockingRe
 
 import dev.paddock.CacheEvent;
 import dev.paddock.PaddockListener;
+import dev.paddock.internal.async.Completions;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ final class AdoptedOutageIT {
         new SimpleCacheErrorHandler() {
           @Override
           public void handleCacheGetError(RuntimeException error, Cache cache, Object key) {
-            readErrors.add(Workers.unwrap(error));
+            readErrors.add(Completions.unwrap(error));
           }
 
           @Override
@@ -236,7 +236,8 @@ final class AdoptedOutageIT {
     List<Throwable> errors = new ArrayList<>();
     try {
       for (int call = 0; call < 5; call++) {
-        errors.add(Workers.unwrap(catchThrowable(() -> shape.read(app.library, "1", () -> "ran"))));
+        errors.add(
+            Completions.unwrap(catchThrowable(() -> shape.read(app.library, "1", () -> "ran"))));
       }
     } finally {
       redis.resume();
