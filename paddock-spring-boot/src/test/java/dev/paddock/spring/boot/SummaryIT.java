@@ -18,6 +18,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
@@ -155,6 +157,13 @@ final class SummaryIT {
 
   private static List<?> leases(String cache) {
     return (List<?>) REDIS.console().command("KEYS", "pdk:*" + cache + "::*");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {Instance.WITHOUT_PADDOCK, ADOPTED, "paddock.enabled=true"})
+  void cachingConfigurer_isNotCreatedBeforeThePostProcessors(String mode, CapturedOutput log) {
+    new Instance(REDIS.port(), context -> context.registerBean(LenientErrors.class), mode).close();
+    assertThat(log.getAll()).doesNotContain("not eligible");
   }
 
   @Test

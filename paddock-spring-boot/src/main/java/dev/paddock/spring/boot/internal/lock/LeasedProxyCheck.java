@@ -13,6 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -26,9 +27,15 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ReflectionUtils;
 
-/** Rejects beans with a {@link Leased} method that would run without its lease. */
+/**
+ * Rejects beans with a {@link Leased} method that would run without its lease.
+ *
+ * <p>It is AOP infrastructure so that creating it does not create the application's advisors, and
+ * the beans that they need, before all post-processors exist.
+ */
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-public final class LeasedProxyCheck implements BeanPostProcessor, SmartInitializingSingleton {
+public final class LeasedProxyCheck
+    implements BeanPostProcessor, AopInfrastructureBean, SmartInitializingSingleton {
   private final ConfigurableListableBeanFactory beans;
 
   /** Beans that post-processors needed, possibly before proxies could be created. */

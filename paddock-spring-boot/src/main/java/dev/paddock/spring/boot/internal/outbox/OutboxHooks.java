@@ -12,6 +12,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.cache.Cache;
@@ -26,8 +27,13 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Connects the outbox to transaction managers and transactional proxies, whatever their order. */
-public final class OutboxHooks implements BeanPostProcessor {
+/**
+ * Connects the outbox to transaction managers and transactional proxies, whatever their order.
+ *
+ * <p>It is AOP infrastructure so that creating it does not create the application's advisors, and
+ * the beans that they need, before all post-processors exist.
+ */
+public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBean {
   public OutboxHooks() {
     DeferredWrite.requireReadable();
   }
