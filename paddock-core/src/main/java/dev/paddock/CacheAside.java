@@ -44,7 +44,7 @@ public interface CacheAside<K, V> {
    * @param <T> the type of this key's value. As in a cast, a stored value of another type causes a
    *     {@link ClassCastException}
    * @param <E> the checked exception of the loader, if it has one
-   * @param timeToLive the TTL of a loaded value; at least 1 ms
+   * @param timeToLive the TTL of a loaded value; at least 1 ms, which is checked only on a miss
    * @return the value, or null if the loader returned null
    * @throws E if the loader throws it; no exception of the loader is wrapped
    * @throws IllegalStateException if the key holds another Redis type, such as a hash. The key is

@@ -11,6 +11,7 @@ import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.util.Arrays;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** How the engine's keys and entries map to Redis keys and values. */
@@ -92,8 +93,12 @@ enum ValueForm {
 
     @Override
     byte[] identity(StoredEntry entry) {
-      long window = RawValues.ttlMillis(entry.payload());
-      return (window > 0 ? "<" + window : ScriptText.sha1(encode(entry))).getBytes(US_ASCII);
+      // A value that was read carries no TTL; see RawValues.withTimeLeft.
+      long longest = RawValues.ttlMillis(entry.payload());
+      return (longest > 0
+              ? String.format(Locale.ROOT, "<%016d%d", entry.softExpiryMillis(), longest)
+              : ScriptText.sha1(encode(entry)))
+          .getBytes(US_ASCII);
     }
 
     @Override

@@ -5,7 +5,8 @@
 --            expiry, - to delete V instead), 4 channels (P plain, S sharded)
 -- Reply      status (STORED, STORED_LATE, SUPERSEDED, INVALIDATED, REFUSED), now
 -- Invariant  Stores only while L still has the epoch, and replaces only the value that L names.
---            An early refresh does not restore a value that was deleted before its expiry.
+--            An early refresh does not restore a value that was deleted before its expiry, nor
+--            replace one whose expiry has been changed.
 --            Within an epoch a lower seq never replaces a higher one.
 
 local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
@@ -64,6 +65,11 @@ elseif found then
   local filled_by = adopted_seq(record, redis.sha1hex(found))
   if not filled_by then
     -- Written in mid-load by a client that does not know of L. It ends the epoch, as PUT does.
+    return end_epoch()
+  end
+  local expiry = replaced_expiry(record)
+  -- TIME and PTTL do not read the clock at the same moment.
+  if filled_by == 0 and expiry > 0 and math.abs(now + read('PTTL', V) - expiry) > 250 then
     return end_epoch()
   end
   if filled_by > seq then

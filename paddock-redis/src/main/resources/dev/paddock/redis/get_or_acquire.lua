@@ -6,7 +6,7 @@
 --            REPLACE_BROKEN, FORCED), 6 degraded (1 or 0), 7 the header seen, from soft expiry to
 --            schema version, or empty, 8 channels (P plain, S sharded), 9 optional: A for an
 --            adopted value; 7 is then its SHA-1, and the reply has = in front of the value. For an
---            early refresh, 7 is < and a number of ms: a value with at most that TTL left counts
+--            early refresh, 7 is <, a minimum and a maximum in ms: a value with such a TTL counts
 --            as seen, the reply has only the =, and a HIT has the TTL that is left (0 for none),
 --            10 optional: N, the note to keep with the lease (16 digits) and, to take over a live
 --            lease, its epoch and seq
@@ -60,7 +60,7 @@ if now > not_after then
   return reply_with('TOO_LATE', NO_EPOCH, 0, 0)
 end
 
-local window = adopted and sub(seen, 1, 1) == '<' and number(sub(seen, 2))
+local window = adopted and sub(seen, 1, 1) == '<' and number(sub(seen, 18))
 local v, digest, ttl_left = nil, '', 0
 if failed(found) then
   if not wrong_type(found) then
@@ -70,7 +70,7 @@ if failed(found) then
 elseif found then
   if window then
     ttl_left = read('PTTL', V)
-    if ttl_left < 0 or ttl_left > window then
+    if ttl_left < number(sub(seen, 2, 17)) or ttl_left > window then
       ttl_left = ttl_left < 0 and 0 or ttl_left
     else
       digest = redis.sha1hex(found)

@@ -157,11 +157,15 @@ local function adopted_seq(record, digest)
   return sub(record.text, 148, 187) == digest and number(sub(record.text, 189, 198)) or nil
 end
 
--- For an adopted value that is missing: whether L belongs to an early refresh, and the value should
--- still be there. Then another client has deleted it, which ends the epoch.
+-- When the adopted value expires that L's early refresh replaces; 0 for any other load.
+local function replaced_expiry(record)
+  return number(sub(record.text, 234, 249)) or 0
+end
+
+-- For a value that is missing: whether it should still be there. Then another client has deleted
+-- it, which ends the epoch.
 local function deleted_early(record)
-  local expiry = number(sub(record.text, 234, 249))
-  return expiry and now < expiry
+  return now < replaced_expiry(record)
 end
 
 -- Must be the script's first write. False if it is refused under OOM; nothing has changed then.

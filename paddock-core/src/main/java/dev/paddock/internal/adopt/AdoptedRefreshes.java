@@ -12,13 +12,15 @@ import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.load.GrantObserver;
 import dev.paddock.internal.load.WaitPolicy;
+import dev.paddock.internal.store.EngineContext;
+import dev.paddock.internal.store.RunningRefreshes;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -27,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the early refreshes of one adopted cache, and reports their ends to the schedule. */
 final class AdoptedRefreshes implements Refreshes {
-  /** Asks for the lease of a value that expires within the window. */
+  /** Asks for the lease of the value that is due. */
   interface Requests {
     Claim refresh(
-        byte[] key, Duration window, boolean blocking, Claimant claimant, GrantObserver observer);
+        byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
   }
 
   private record RefreshClaim(CompletableFuture<Answer> answer, CompletableFuture<?> waiting)
@@ -40,21 +42,19 @@ final class AdoptedRefreshes implements Refreshes {
   private static final int HITS_BEFORE_WARNING = 100;
   private static final Object ANY_METHOD = "the loader";
 
-  /** Each refresh holds up a request that had a hit, so a source that hangs must not get more. */
-  private static final int MAX_RUNNING = 8;
-
   private final Environment env;
   private final long maxLoadNanos;
   private final String name;
-  private final Set<Refresh> running = ConcurrentHashMap.newKeySet();
+  private final RunningRefreshes running;
   private final RefreshSchedule schedule;
   private final Requests requests;
 
   /** Per method, the hits in transactions that remain until the warning. */
   private final Map<Object, AtomicInteger> untilWarning = new ConcurrentHashMap<>();
 
-  AdoptedRefreshes(Environment env, CacheConfiguration<?, ?> config, Requests requests) {
-    this.env = env;
+  AdoptedRefreshes(EngineContext engine, CacheConfiguration<?, ?> config, Requests requests) {
+    this.env = engine.env();
+    this.running = engine.refreshes();
     this.maxLoadNanos = config.maxLoadTime().toNanos();
     this.name = config.name();
     this.schedule = new RefreshSchedule(env, config);
@@ -70,14 +70,7 @@ final class AdoptedRefreshes implements Refreshes {
       state.readByAnother = true;
     }
     warnIfAlwaysInTransaction(reader, inTransaction);
-    return schedule.onHit(state) && !inTransaction && hasRoom() && schedule.take(state);
-  }
-
-  private boolean hasRoom() {
-    if (running.size() >= MAX_RUNNING) {
-      running.removeIf(Refresh::isForgotten);
-    }
-    return running.size() < MAX_RUNNING;
+    return schedule.onHit(state) && !inTransaction && running.hasRoom() && schedule.take(state);
   }
 
   private void warnIfAlwaysInTransaction(Object method, boolean inTransaction) {
@@ -107,15 +100,14 @@ final class AdoptedRefreshes implements Refreshes {
       byte[] key, byte[] hit, @Nullable Duration timeToLive, boolean blocking, Claimant claimant) {
     KeyState state = schedule.key(key);
     long ttl = nanos(timeToLive);
-    if (ttl == 0) {
-      schedule.onExpiry(state, 0, 0);
+    StoredEntry due = schedule.dueValue(state, ttl);
+    if (due == null) {
       return new RefreshClaim(
           CompletableFuture.completedFuture(new Claim.Unstored(null)), new CompletableFuture<>());
     }
-    Duration window = Duration.ofNanos(Math.max(1, schedule.windowNanos(state, ttl)));
     Refresh refresh = new Refresh(state, hit, blocking);
     running.add(refresh);
-    Claim claim = requests.refresh(key, window, blocking, claimant, refresh);
+    Claim claim = requests.refresh(key, due, blocking, claimant, refresh);
     // The caller sees its answer only after the schedule has.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
     var unused =
@@ -145,8 +137,7 @@ final class AdoptedRefreshes implements Refreshes {
     if (reply != null && reply.status() == AcquireReply.Status.HIT) {
       schedule.onExpiry(state, TimeUnit.MILLISECONDS.toNanos(reply.leftMillis()), ttlNanos);
     } else if (reply != null && reply.status() == AcquireReply.Status.FRESH) {
-      // If the other process fails, it tries again itself.
-      schedule.onNewValue(state, ttlNanos);
+      schedule.onRefreshedElsewhere(state, ttlNanos);
     } else {
       schedule.postpone(state);
     }
@@ -167,7 +158,7 @@ final class AdoptedRefreshes implements Refreshes {
     };
   }
 
-  private final class Refresh implements GrantObserver {
+  private final class Refresh implements GrantObserver, RunningRefreshes.Refresh {
     private final KeyState state;
     private final byte[] hit;
     private final boolean blocking;
@@ -179,8 +170,8 @@ final class AdoptedRefreshes implements Refreshes {
       this.hit = hit;
     }
 
-    /** An asynchronous load may never end, and holds no thread. */
-    boolean isForgotten() {
+    @Override
+    public boolean isForgotten() {
       return !blocking && env.nanoTime() - startNanos > maxLoadNanos;
     }
 

@@ -24,6 +24,7 @@ import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.GrantObserver;
 import dev.paddock.internal.store.ClientCircuit;
 import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +55,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.enabled = enabled;
     this.refreshes =
         cache.early().isOn() && cache.config().keyFormat() instanceof RawValues
-            ? new AdoptedRefreshes(cache.engine().env(), cache.config(), this::refresh)
+            ? new AdoptedRefreshes(cache.engine(), cache.config(), this::refresh)
             : null;
   }
 
@@ -101,10 +102,10 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private Claim refresh(
-      byte[] key, Duration window, boolean blocking, Claimant claimant, GrantObserver observer) {
+      byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer) {
     ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
     if (admit(call)) {
-      flights.refreshAlone(call, RawValues.expiringWithin(window));
+      flights.refreshAlone(call, due);
     }
     return call;
   }

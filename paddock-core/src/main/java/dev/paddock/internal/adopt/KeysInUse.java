@@ -19,6 +19,9 @@ final class KeysInUse {
   private static final int SLOTS = 16_384;
   private static final int WAYS = 4;
 
+  /** How much of its TTL a value had left when this process first learned of it. */
+  record Sighting(long atNanos, long leftNanos) {}
+
   /** The state of one key. */
   static final class KeyState {
     private final long hash;
@@ -33,6 +36,7 @@ final class KeysInUse {
     volatile int hits;
 
     volatile long sinceNanos;
+    volatile @Nullable Sighting sighting;
     volatile long loadNanos;
     volatile int failures;
 

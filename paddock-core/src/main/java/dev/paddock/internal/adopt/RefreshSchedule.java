@@ -9,19 +9,25 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.KeysInUse.KeyState;
+import dev.paddock.internal.adopt.KeysInUse.Sighting;
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.load.LoadTimes;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a hit asks the store for an early refresh. An adopted value does not show its age,
  * so a process learns its expiry from its own fills and from the answers to such requests. The
- * store checks the TTL before it grants a refresh, so a wrong guess costs one command. Thread-safe.
+ * store grants a refresh only for a value with that very expiry, so one that was just put or
+ * refreshed is left alone, whatever its TTL. Thread-safe.
  */
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long MIN_WINDOW_NANOS = SECOND_NANOS / 10;
   private static final long NO_EXPIRY_NANOS = 60 * SECOND_NANOS;
+  private static final long ROUNDING_MILLIS = 2;
   private static final int WINDOW_LOADS = 3;
   private static final int MAX_DOUBLINGS = 5;
 
@@ -90,7 +96,7 @@ final class RefreshSchedule {
   }
 
   /** How long before its expiry a value is due. */
-  long windowNanos(KeyState key, long ttlNanos) {
+  private long windowNanos(KeyState key, long ttlNanos) {
     if (beta == 0) {
       return (long) ((double) ttlNanos * (1 - part));
     }
@@ -105,7 +111,46 @@ final class RefreshSchedule {
       usualTtlNanos = ttlNanos;
     }
     key.failures = 0;
-    checkIn(key, leftNanos == 0 ? NO_EXPIRY_NANOS : leftNanos - windowNanos(key, ttlNanos));
+    key.sighting = leftNanos == 0 ? null : new Sighting(env.nanoTime(), leftNanos);
+    checkIn(key, leftNanos == 0 ? NO_EXPIRY_NANOS : untilDue(key, leftNanos, ttlNanos));
+  }
+
+  /** A value with little time left may be an old one, or a new one that has a short TTL. */
+  private long untilDue(KeyState key, long leftNanos, long ttlNanos) {
+    double asNew =
+        beta > 0
+            ? (double) leftNanos / 2
+            : Math.min((double) ttlNanos * part, (double) leftNanos * Math.max(part, 0.5));
+    return Math.max(leftNanos - windowNanos(key, ttlNanos), (long) asNew);
+  }
+
+  /**
+   * Describes the value that is due, for the store to compare. If none is known, the description
+   * fits no value, and the answer has the TTL. Returns null if there is nothing to ask yet.
+   *
+   * @param ttlNanos what a refresh would store the value with; 0 for no expiry
+   */
+  @Nullable StoredEntry dueValue(KeyState key, long ttlNanos) {
+    if (ttlNanos == 0) {
+      onExpiry(key, 0, 0);
+      return null;
+    }
+    Sighting seen = key.sighting;
+    long age = seen == null ? 0 : env.nanoTime() - seen.atNanos();
+    long left = seen == null ? 0 : seen.leftNanos() - age;
+    if (left <= 0) {
+      return RawValues.withTimeLeft(2, 1);
+    }
+    long early = left - windowNanos(key, ttlNanos);
+    if (early > 0) {
+      checkIn(key, early);
+      return null;
+    }
+    // Commands take time, and clocks drift. A value that replaced this one expires much later.
+    long slack = SECOND_NANOS + age / 1_000;
+    return RawValues.withTimeLeft(
+        NANOSECONDS.toMillis(Math.max(0, left - slack)),
+        NANOSECONDS.toMillis(left + Math.min(slack, age / 2)) + ROUNDING_MILLIS);
   }
 
   void onStored(KeyState key, long ttlNanos, long loadNanos) {
@@ -114,8 +159,14 @@ final class RefreshSchedule {
     onNewValue(key, ttlNanos);
   }
 
-  /** The key has, or is about to have, a new value. It has to become hot again. */
-  void onNewValue(KeyState key, long ttlNanos) {
+  /** If the other process fails, it tries again itself. */
+  void onRefreshedElsewhere(KeyState key, long ttlNanos) {
+    onNewValue(key, ttlNanos);
+    key.sighting = null;
+  }
+
+  /** The key has to become hot again. */
+  private void onNewValue(KeyState key, long ttlNanos) {
     key.hits = 0;
     key.sinceNanos = env.nanoTime();
     onExpiry(key, ttlNanos, ttlNanos);
@@ -143,6 +194,7 @@ final class RefreshSchedule {
     key.hits = 0;
     key.sinceNanos = now;
     key.scheduled = false;
+    key.sighting = null;
     key.checkNanos.set(now + firstCheckNanos());
   }
 

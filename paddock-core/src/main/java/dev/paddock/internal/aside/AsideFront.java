@@ -25,7 +25,7 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
   @Override
   public <T extends V, E extends Exception> @Nullable T get(
       K key, Duration timeToLive, ValueLoader<T, E> loader) throws E {
-    return read(key, checked(timeToLive), loader);
+    return read(key, requireNonNull(timeToLive, "timeToLive"), loader);
   }
 
   @Override
@@ -45,6 +45,9 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
     }
     V value = access.read();
     if (value == null) {
+      if (timeToLive != null) {
+        checked(timeToLive);
+      }
       value = loader.load();
       if (value != null) {
         access.write(value, timeToLive);
@@ -72,7 +75,7 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
     return keys.apply(requireNonNull(key, "key"));
   }
 
-  private static Duration checked(Duration timeToLive) {
+  static Duration checked(Duration timeToLive) {
     if (requireNonNull(timeToLive, "timeToLive").compareTo(SHORTEST) < 0) {
       throw new IllegalArgumentException("timeToLive must be at least 1 ms, is " + timeToLive);
     }

@@ -6,6 +6,7 @@ package dev.paddock.internal.aside;
 
 import dev.paddock.Cache;
 import dev.paddock.CacheAside.ValueLoader;
+import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
@@ -80,6 +81,11 @@ public interface AsideKey<V> {
   /** Starts work in the engine. This thread may then send its commands until it is done. */
   default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> done) {
     return work.get();
+  }
+
+  /** Starts the claim of an early refresh, if possible so that it holds up none of the reads. */
+  default Claim claimRefresh(Supplier<Claim> claim) {
+    return claim.get();
   }
 
   /** The failure for which this call has already waited in {@link #send}, if any. */

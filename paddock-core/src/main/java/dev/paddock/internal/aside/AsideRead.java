@@ -67,6 +67,10 @@ final class AsideRead<V, E extends Exception> {
       Refreshes refreshes = key.isDirect() ? coordinator.refreshes() : null;
       return refreshes != null && isDue(refreshes) ? refresh(refreshes, found) : found;
     }
+    if (timeToLive != null) {
+      // Only now, because a computed TTL may have run out while the value is still there.
+      AsideFront.checked(timeToLive);
+    }
     if (key.isLoadingHere()) {
       return loader.load();
     }
@@ -91,9 +95,8 @@ final class AsideRead<V, E extends Exception> {
     try {
       byte[] bytes = key.encode(hit);
       Claim claim =
-          key.send(
-              () -> refreshes.claim(key.engineKey(), bytes, timeToLive, true, claimant(0)),
-              sent -> sent.answer().isDone());
+          key.claimRefresh(
+              () -> refreshes.claim(key.engineKey(), bytes, timeToLive, true, claimant(0)));
       V value =
           await(claim.answer()).join() instanceof Grant grant
               ? new AsideFill<>(key, timeToLive).load(grant, loader, Reason.REFRESH)

@@ -53,16 +53,17 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
 
   /** Wraps bytes that are, or were, in the store. */
   public static StoredEntry seen(byte[] bytes) {
-    return entry(payload(bytes, null));
+    return entry(0, payload(bytes, null));
   }
 
-  /** Stands for any stored value that has at most this TTL left. */
-  public static StoredEntry expiringWithin(Duration window) {
-    return entry(payload(new byte[0], window));
+  /** Stands for any stored value whose remaining TTL is in a range, which may be empty. */
+  public static StoredEntry withTimeLeft(long shortestMillis, long longestMillis) {
+    return entry(shortestMillis, wrap(new byte[0], 0, Math.max(1, longestMillis)));
   }
 
-  private static StoredEntry entry(byte[] payload) {
-    return new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
+  private static StoredEntry entry(long softExpiryMillis, byte[] payload) {
+    return new StoredEntry(
+        false, false, softExpiryMillis, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
   }
 
   public static byte[] wrap(byte[] bytes, int from, long ttlMillis) {

@@ -241,6 +241,9 @@ public final class WaitPolicy {
 
   /** Names a {@link Claimant#method} in a warning. */
   public static String nameOf(Object method) {
+    if (method instanceof Class<?> loader) {
+      return "a loader in " + loader.getNestHost().getSimpleName();
+    }
     return method instanceof Method declared
         ? declared.getDeclaringClass().getSimpleName() + "." + declared.getName()
         : method.toString();

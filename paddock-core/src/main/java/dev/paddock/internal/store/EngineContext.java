@@ -33,6 +33,7 @@ public final class EngineContext {
   private final Problems problems;
   private final StoreOptions options;
   private final AtomicInteger pendingCalls = new AtomicInteger();
+  private final RunningRefreshes refreshes = new RunningRefreshes();
   private final AtomicBoolean closed;
 
   public EngineContext(
@@ -106,6 +107,10 @@ public final class EngineContext {
 
   public Environment env() {
     return env;
+  }
+
+  public RunningRefreshes refreshes() {
+    return refreshes;
   }
 
   public Gateway gateway() {

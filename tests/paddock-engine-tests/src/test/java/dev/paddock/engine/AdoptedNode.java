@@ -37,14 +37,33 @@ final class AdoptedNode {
       String name,
       Duration coolDown,
       UnaryOperator<CacheBuilder<Object, Object>> settings) {
+    this(
+        fleet,
+        adoptedNode(fleet, name),
+        "adopted",
+        builder -> settings.apply(builder.coolDown(coolDown)));
+  }
+
+  private AdoptedNode(
+      Fleet fleet,
+      Fleet.Node node,
+      String name,
+      UnaryOperator<CacheBuilder<Object, Object>> settings) {
     this.fleet = fleet;
-    fleet.storeWrapper = store -> AdoptedForm.over((env, options) -> store).open(fleet.env, null);
-    node = fleet.node(name);
-    cache =
-        RawValues.build(
-            settings.apply(node.paddock.cache("adopted", RawValues.INSTANCE).coolDown(coolDown)));
+    this.node = node;
+    cache = RawValues.build(settings.apply(node.paddock.cache(name, RawValues.INSTANCE)));
     coordinator = Coordinator.of(cache);
     writes = coordinator.writes();
+  }
+
+  private static Fleet.Node adoptedNode(Fleet fleet, String name) {
+    fleet.storeWrapper = store -> AdoptedForm.over((env, options) -> store).open(fleet.env, null);
+    return fleet.node(name);
+  }
+
+  /** Another cache of the same process. */
+  AdoptedNode withCache(String name, UnaryOperator<CacheBuilder<Object, Object>> settings) {
+    return new AdoptedNode(fleet, node, name, settings);
   }
 
   static byte[] bytes(String text) {

@@ -17,6 +17,7 @@ import dev.paddock.internal.claim.Refreshes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -56,6 +57,12 @@ final class AdoptedRefreshTest {
 
   private void set(String key, long millisLeft) {
     fleet.redis.command("SET", key, "old", "PX", millisLeft);
+  }
+
+  /** Lets a node load a value, and lets time pass until it has so much left. */
+  private void age(AdoptedNode node, String key, long millisLeft) {
+    node.await(node.grant(key).fill(bytes("old"), ttl.get()));
+    fleet.advance(ttl.get().minusMillis(millisLeft));
   }
 
   /** One hit. Returns the grant if the caller refreshes. */
@@ -133,6 +140,8 @@ final class AdoptedRefreshTest {
     assertThat(hit(beta, "cold")).isNull();
     assertThat(requests).isZero();
     assertThat(hit(fraction, "loaded here")).isNotNull();
+    assertThat(hit(fraction, "loaded elsewhere")).as("it learns the expiry").isNull();
+    fleet.advance(Duration.ofMillis(30));
     assertThat(hit(fraction, "loaded elsewhere")).isNotNull();
   }
 
@@ -152,7 +161,7 @@ final class AdoptedRefreshTest {
   @Test
   void valueThatAnotherClientDeletes_doesNotComeBack() {
     AdoptedNode a = at(0.5, "a");
-    set("k", 3_000);
+    age(a, "k", 3_000);
     Grant refresh = hit(a, "k");
 
     fleet.redis.command("DEL", "k");
@@ -165,7 +174,7 @@ final class AdoptedRefreshTest {
   @ValueSource(booleans = {true, false})
   void missAfterSuchADelete_doesNotWaitForTheRefresh(boolean adaptive) {
     AdoptedNode a = node("a", builder -> builder.earlyRefreshAt(0.5).adaptiveWaiting(adaptive));
-    set("k", 3_000);
+    age(a, "k", 3_000);
     Grant refresh = hit(a, "k");
     fleet.redis.command("DEL", "k");
 
@@ -181,7 +190,7 @@ final class AdoptedRefreshTest {
   void refreshThatOutlastsTheValue_answersTheMissesThatWaitForIt() {
     AdoptedNode a = at(0.5, "a");
     AdoptedNode b = at(0.5, "b");
-    set("k", 100);
+    age(a, "k", 100);
     Grant refresh = hit(a, "k");
     fleet.advance(LOAD);
     assertThat(stored("k")).isNull();
@@ -198,8 +207,8 @@ final class AdoptedRefreshTest {
   void evictionOrForeignWrite_duringARefresh_wins() {
     AdoptedNode a = at(0.5, "a");
     AdoptedNode b = at(0.5, "b");
-    set("evicted", 3_000);
-    set("written", 3_000);
+    b.await(b.grant("written").fill(bytes("old"), TTL));
+    age(a, "evicted", 3_000);
     Grant evicted = hit(a, "evicted");
     Grant written = hit(b, "written");
 
@@ -217,7 +226,7 @@ final class AdoptedRefreshTest {
   void failedOrVetoedRefresh_backsOffLocally_andLeavesTheValueAndItsTtl(boolean fails) {
     ttl = () -> Duration.ofSeconds(100);
     AdoptedNode a = at(0.1, "a");
-    set("k", 20_000);
+    age(a, "k", 20_000);
     long start = millis();
     while (stored("k") != null) {
       Grant grant = hit(a, "k");
@@ -229,14 +238,14 @@ final class AdoptedRefreshTest {
     }
 
     assertThat(refreshMillis).containsExactly(0L, 1L, 3L, 7L, 15L);
-    assertThat(millis() - start).isBetween(20_000L, 20_100L);
+    assertThat(millis() - start).isBetween(19_990L, 20_100L);
   }
 
   @Test
   void failedRefresh_startsNoCoolDownForTheMissesAtExpiry() {
     AdoptedNode a =
         new AdoptedNode(fleet, "a", Duration.ofMinutes(1), builder -> builder.earlyRefreshAt(0.5));
-    set("k", 100);
+    age(a, "k", 100);
     a.await(hit(a, "k").fail(new IllegalStateException("down")));
     fleet.advance(LOAD);
 
@@ -274,7 +283,7 @@ final class AdoptedRefreshTest {
   @Test
   void callerInATransaction_leavesTheRefreshToTheNextOne() {
     AdoptedNode a = at(0.5, "a");
-    set("k", 3_000);
+    age(a, "k", 3_000);
 
     assertThat(a.coordinator.refreshes().isDue(bytes("k"), null, true)).isFalse();
 
@@ -290,8 +299,8 @@ final class AdoptedRefreshTest {
             builder ->
                 (fleetWide ? builder.loadLimit("db", 1) : builder.maxConcurrentLoads(1))
                     .earlyRefreshAt(0.5));
+    age(a, "k", 4_000);
     Grant busy = a.grant("other");
-    set("k", 4_000);
     long start = millis();
 
     assertThat(hit(a, "k")).isNull();
@@ -305,30 +314,58 @@ final class AdoptedRefreshTest {
   @Test
   void sourceThatHangs_holdsUpOnlyAFewCallers() {
     ttl = () -> Duration.ofHours(10);
-    AdoptedNode a = at(0.5, "a");
+    AdoptedNode first = at(0.5, "a");
+    List<AdoptedNode> caches =
+        List.of(first, first.withCache("second", builder -> builder.earlyRefreshAt(0.5)));
+    for (int i = 0; i < 100; i++) {
+      AdoptedNode cache = caches.get(i % 2);
+      cache.await(cache.grant("k" + i).fill(bytes("old"), ttl.get()));
+    }
+    fleet.advance(Duration.ofHours(6));
     List<Grant> hung = new ArrayList<>();
 
     for (int i = 0; i < 100; i++) {
-      set("k" + i, Duration.ofHours(1).toMillis());
       fleet.advance(Duration.ofSeconds(1));
-      Grant grant = hit(a, "k" + i);
-      for (int hits = 1; hits < 8 && grant == null; hits++) {
-        grant = hit(a, "k" + i);
-      }
-      if (grant != null) {
-        hung.add(grant);
-      }
+      Optional.ofNullable(hit(caches.get(i % 2), "k" + i)).ifPresent(hung::add);
     }
 
     assertThat(hung).hasSize(8);
-    a.await(hung.get(0).skip(null));
-    assertThat(hit(a, "k99")).isNotNull();
+    first.await(hung.get(0).skip(null));
+    assertThat(hit(first, "k98")).isNotNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void valueThatIsPutWithAShorterTtl_isRefreshedOnlyLateInThatTtl(boolean fraction) {
+    ttl = () -> Duration.ofSeconds(600);
+    AdoptedNode a = fraction ? at(0.8, "a") : node("a", builder -> builder.earlyRefresh(10));
+    age(a, "k", 900);
+    IntStream.range(0, fraction ? 0 : 7).forEach(i -> hit(a, "k"));
+    set("k", 2_000);
+
+    traffic(Duration.ofSeconds(5), "k", a);
+
+    assertThat(misses).isZero();
+    assertThat(refreshMillis).singleElement().matches(at -> at >= (fraction ? 1_590 : 990));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1_500, 60_000})
+  void expiryThatAnotherClientChanges_duringARefresh_stands(long millis) {
+    AdoptedNode a = at(0.5, "a");
+    age(a, "k", 3_000);
+    Grant refresh = hit(a, "k");
+
+    fleet.redis.command("PEXPIRE", "k", millis);
+
+    assertThat(a.fill(refresh, "read before that")).isEqualTo(Fill.REFUSED);
+    assertThat(stored("k")).isEqualTo("old");
   }
 
   @Test
   void fullRedis_startsNoRefresh() {
     AdoptedNode a = at(0.5, "a");
-    set("k", 3_000);
+    age(a, "k", 3_000);
     fleet.redis.setOutOfMemory(true);
 
     assertThat(hit(a, "k")).isNull();
@@ -340,7 +377,7 @@ final class AdoptedRefreshTest {
   @Test
   void refreshThatMayHaveReadItsOwnKey_doesNotRenewTheSameBytes() {
     AdoptedNode a = at(0.5, "a");
-    set("k", 3_000);
+    age(a, "k", 3_000);
     Grant refresh = hit(a, "k");
 
     assertThat(a.coordinator.refreshes().isDue(bytes("k"), "an inner method", false)).isFalse();

@@ -39,8 +39,8 @@ final class ClaimMutations {
             "refresh-ignores-ttl",
             "an early refresh is granted although another process has just refreshed",
             REDIS + "get_or_acquire.lua",
-            "ttl_left < 0 or ttl_left > window",
-            "ttl_left < 0"),
+            " or ttl_left > window",
+            ""),
         of(
             "hedges-do-not-double",
             "hedged loads follow each other at a fixed interval",

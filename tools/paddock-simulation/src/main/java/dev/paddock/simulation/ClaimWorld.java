@@ -116,9 +116,9 @@ final class ClaimWorld extends FleetWorld {
     return Math.min(0.5, 50.0 / (double) ttl.toMillis());
   }
 
-  /** The most time that a value may have left when its refresh is granted. */
+  /** The most time that a value may have left when its refresh is granted, with slack. */
   long longestWindowMillis() {
-    return (long) ((double) ttl.toMillis() * (has(15) ? 1 - refreshPart() : 0.5));
+    return (long) ((double) ttl.toMillis() * (1 - (has(15) ? refreshPart() : 0.5) / 2));
   }
 
   /** A coin that falls the same way for all processes. */

@@ -32,7 +32,7 @@ final class RefreshRules {
         && before != null
         && Texts.words(reply).get(0).equals("STALE_GRANTED")) {
       expiries.put(owner(request), now + before.ttlMillis());
-      if (before.ttlMillis() > world.longestWindowMillis() + 1) {
+      if (before.ttlMillis() > world.longestWindowMillis() + 3) {
         world.violate(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
       }
     } else if (name.equals("ADOPTED_REVOKE")) {

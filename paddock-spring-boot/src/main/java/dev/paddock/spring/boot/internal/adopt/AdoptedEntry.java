@@ -139,7 +139,7 @@ public final class AdoptedEntry implements ProtectedEntry {
       if (failure instanceof Outcome.Failure && Thread.currentThread().isInterrupted()) {
         grant.giveUp();
       }
-      mine.finish(failure).join();
+      mine.finish(toReport(failure)).join();
     }
   }
 
@@ -188,7 +188,7 @@ public final class AdoptedEntry implements ProtectedEntry {
               if (cause != null && Outcome.isCancellation(cause)) {
                 grant.giveUp();
               }
-              return mine.finish(cause);
+              return mine.finish(toReport(cause));
             })
         .thenCompose(
             finished ->
@@ -202,6 +202,11 @@ public final class AdoptedEntry implements ProtectedEntry {
                     },
                     finished.isDone() ? Runnable::run : read.cache().coordinator().executor()))
         .thenCompose(ignored -> loaded);
+  }
+
+  /** Nobody shares the outcome of a refresh, so the engine logs the method's own exception. */
+  private @Nullable Throwable toReport(@Nullable Throwable failure) {
+    return due != null && failure instanceof Outcome.Failure ? failure.getCause() : failure;
   }
 
   private @Nullable Object answer(CompletableFuture<Claim.Answer> ended) {

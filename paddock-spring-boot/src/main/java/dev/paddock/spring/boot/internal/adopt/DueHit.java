@@ -45,7 +45,11 @@ public record DueHit(
 
   Claim claim(boolean blocking, Claimant claimant) {
     AdoptedRead read = reply.read();
-    return requireNonNull(read.refreshes())
-        .claim(read.key(), requireNonNull(reply.value()), timeToLive.get(), blocking, claimant);
+    Refreshes refreshes = requireNonNull(read.refreshes());
+    byte[] bytes = requireNonNull(reply.value());
+    Duration ttl = timeToLive.get();
+    return read.writer()
+        .route()
+        .besideReads(blocking, () -> refreshes.claim(read.key(), bytes, ttl, blocking, claimant));
   }
 }

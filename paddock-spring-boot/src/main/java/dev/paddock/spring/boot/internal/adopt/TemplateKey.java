@@ -12,6 +12,7 @@ import dev.paddock.Cache;
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.Grant;
@@ -245,6 +246,11 @@ final class TemplateKey<K, V> implements AsideKey<V> {
       outage = outage == null ? thread.outage() : outage;
       return started;
     }
+  }
+
+  @Override
+  public Claim claimRefresh(Supplier<Claim> claim) {
+    return store().route().besideReads(true, claim);
   }
 
   @Override

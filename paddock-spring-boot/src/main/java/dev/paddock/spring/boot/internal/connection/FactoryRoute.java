@@ -10,6 +10,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
 import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.connection.Lanes.Lane;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -58,6 +59,8 @@ public final class FactoryRoute {
   private final AtomicInteger blockedCallers = new AtomicInteger();
   private final FactorySubscriptions subscriptions;
   private final Set<Thread> connecting = ConcurrentHashMap.newKeySet();
+  private final Lanes lanes = new Lanes();
+  private final boolean hasLanes;
   private volatile boolean abandoned;
   private volatile boolean reactive;
   private volatile boolean hasReplied;
@@ -67,6 +70,7 @@ public final class FactoryRoute {
     this.factory = factory;
     this.subscriptions = new FactorySubscriptions(factory);
     this.anyThread = FactoryStores.isStandard(factory);
+    this.hasLanes = anyThread && FactoryStores.isLettuce(factory);
   }
 
   public RedisConnectionFactory factory() {
@@ -114,7 +118,16 @@ public final class FactoryRoute {
 
   /** Notes that the application's cache writes in the background. */
   public void followBackgroundWrites() {
-    reactive = anyThread && FactoryStores.isLettuce(factory);
+    reactive = hasLanes;
+  }
+
+  /** Claims an early refresh so that its commands hold up none of the caller's kind of reads. */
+  public <T> T besideReads(boolean blockingReads, Supplier<T> claim) {
+    return lanes.during(blockingReads && hasLanes ? Lane.REACTIVE : Lane.BLOCKING, claim);
+  }
+
+  Lane laneOf(byte[][] scriptArgs) {
+    return lanes.of(scriptArgs);
   }
 
   /** Whether a failure means that Redis is unreachable, so that another command would wait too. */
@@ -145,13 +158,21 @@ public final class FactoryRoute {
       byte @Nullable [] key,
       Function<RedisConnection, T> blocking,
       Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking) {
+    return send(key, Lane.USUAL, blocking, nonBlocking);
+  }
+
+  <T extends @Nullable Object> CompletableFuture<T> send(
+      byte @Nullable [] key,
+      Lane lane,
+      Function<RedisConnection, T> blocking,
+      Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking) {
     Supplier<T> withConnection =
         () -> {
           try (RedisConnection connection = factory.getConnection()) {
             return blocking.apply(connection);
           }
         };
-    return submit(new Command<>(key, withConnection, nonBlocking));
+    return submit(new Command<>(key, lane, withConnection, nonBlocking));
   }
 
   /** Runs a task that borrows its own connection. */
@@ -161,13 +182,13 @@ public final class FactoryRoute {
           task.run();
           return true;
         };
-    return submit(new Command<>(null, blocking, null));
+    return submit(new Command<>(null, Lane.USUAL, blocking, null));
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> submit(Command<T> command) {
     unanswered.add(command);
     CallerThread caller = CALLER.get();
-    if (caller != null && caller.route() == this) {
+    if (caller != null && caller.route() == this && command.lane == Lane.USUAL) {
       caller.commands.add(command);
     } else {
       command.sendOnPool();
@@ -267,21 +288,24 @@ public final class FactoryRoute {
     /** Completes after the reply's dependents, which may send further commands. */
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
+    final Lane lane;
     private final @Nullable ByteBuffer key;
     private final Supplier<T> blocking;
     private final @Nullable Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking;
 
     Command(
         byte @Nullable [] key,
+        Lane lane,
         Supplier<T> blocking,
         @Nullable Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking) {
       this.key = key == null ? null : ByteBuffer.wrap(key);
+      this.lane = lane;
       this.blocking = blocking;
       this.nonBlocking = nonBlocking;
     }
 
     boolean isReactive() {
-      return reactive && nonBlocking != null;
+      return (lane == Lane.USUAL ? reactive : lane == Lane.REACTIVE) && nonBlocking != null;
     }
 
     @Nullable CompletableFuture<?> previous() {

@@ -11,6 +11,7 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spring.boot.internal.connection.Lanes.Lane;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -69,6 +70,7 @@ public final class FactoryTransport implements RedisTransport {
   public CompletionStage<byte @Nullable []> get(byte[] key) {
     return this.<byte @Nullable []>send(
         null,
+        Lane.USUAL,
         connection -> connection.stringCommands().get(key),
         () ->
             connection ->
@@ -80,6 +82,7 @@ public final class FactoryTransport implements RedisTransport {
     byte[][] all = concat(keys, args);
     return script(
         keys,
+        args,
         commands -> commands.evalSha(sha1, blockingReply, keys.length, all),
         () -> commands -> commands.evalSha(sha1, ReturnType.VALUE, keys.length, wrap(all)));
   }
@@ -89,6 +92,7 @@ public final class FactoryTransport implements RedisTransport {
     byte[][] all = concat(keys, args);
     return script(
         keys,
+        args,
         commands -> commands.eval(script, blockingReply, keys.length, all),
         () ->
             commands ->
@@ -97,10 +101,12 @@ public final class FactoryTransport implements RedisTransport {
 
   private CompletionStage<List<byte[]>> script(
       byte[][] keys,
+      byte[][] args,
       Function<RedisScriptingCommands, @Nullable Object> blocking,
       Supplier<Function<ReactiveScriptingCommands, Flux<ByteBuffer>>> reactive) {
     return send(
         keys.length == 0 ? null : keys[0],
+        route.laneOf(args),
         connection -> reply(blocking.apply(connection.scriptingCommands())),
         () ->
             connection ->
@@ -147,6 +153,7 @@ public final class FactoryTransport implements RedisTransport {
 
   private <T extends @Nullable Object> CompletionStage<T> send(
       byte @Nullable [] key,
+      Lane lane,
       Function<RedisConnection, T> blocking,
       Supplier<Function<ReactiveRedisConnection, Mono<T>>> reactive) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -155,6 +162,7 @@ public final class FactoryTransport implements RedisTransport {
         route
             .<T>send(
                 key,
+                lane,
                 connection -> {
                   connected.set(true);
                   return blocking.apply(connection);

@@ -1,0 +1,66 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the scripts of an early refresh off the connection on which its caller reads. While Redis
+ * pauses writes, as in a planned failover, a script blocks every later command of its connection,
+ * and an application that only reads would not have been held up. Lettuce shares one blocking and
+ * one reactive connection, so a refresh takes the other one.
+ */
+final class Lanes {
+  /** The kind of connection that a command uses. */
+  enum Lane {
+    USUAL,
+    BLOCKING,
+    REACTIVE
+  }
+
+  /** Every script of a lease begins its arguments with the lease's owner. */
+  private static final int OWNER_BYTES = 32;
+
+  /** A release may be retried long after its refresh has ended, so owners only age out. */
+  private static final int MAX_OWNERS = 1_024;
+
+  private final ThreadLocal<@Nullable Lane> starting = new ThreadLocal<>();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Map<ByteBuffer, Lane> byOwner = new LinkedHashMap<>(16, 0.75f, true);
+  private volatile boolean used;
+
+  /** Gives a lane to the lease that the task asks for. */
+  <T> T during(Lane lane, Supplier<T> task) {
+    used = true;
+    starting.set(lane);
+    try {
+      return task.get();
+    } finally {
+      starting.remove();
+    }
+  }
+
+  Lane of(byte[][] args) {
+    if (!used || args.length == 0 || args[0].length < OWNER_BYTES) {
+      return Lane.USUAL;
+    }
+    ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_BYTES);
+    Lane chosen = starting.get();
+    lock.lock();
+    try {
+      if (chosen != null && byOwner.put(owner, chosen) == null && byOwner.size() > MAX_OWNERS) {
+        byOwner.remove(byOwner.keySet().iterator().next());
+      }
+      return byOwner.getOrDefault(owner, Lane.USUAL);
+    } finally {
+      lock.unlock();
+    }
+  }
+}
