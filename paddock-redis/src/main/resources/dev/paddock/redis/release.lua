@@ -24,6 +24,10 @@ local owner, cool_down_millis, grace_millis, channels =
 
 local record = lease(text)
 if not owns(record, owner) then
+  if sub(L, 1, 12) == 'pdk:adopted:' then
+    -- Such a lease is revoked by a plain DEL, which notifies nobody.
+    tell({awaited = '1'}, channels)
+  end
   return answer('NOT_OWNER')
 end
 -- First, for it is never refused under OOM, and then what follows is not either.

@@ -341,12 +341,12 @@ final class AdoptedRefreshTest {
     AdoptedNode a = fraction ? at(0.8, "a") : node("a", builder -> builder.earlyRefresh(10));
     age(a, "k", 900);
     IntStream.range(0, fraction ? 0 : 7).forEach(i -> hit(a, "k"));
-    set("k", 2_000);
+    set("k", 5_000);
 
-    traffic(Duration.ofSeconds(5), "k", a);
+    traffic(Duration.ofSeconds(8), "k", a);
 
     assertThat(misses).isZero();
-    assertThat(refreshMillis).singleElement().matches(at -> at >= (fraction ? 1_590 : 990));
+    assertThat(refreshMillis).singleElement().matches(at -> at >= 3_990);
   }
 
   @ParameterizedTest

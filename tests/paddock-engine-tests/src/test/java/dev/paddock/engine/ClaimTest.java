@@ -5,6 +5,7 @@
 package dev.paddock.engine;
 
 import static dev.paddock.engine.AdoptedNode.bytes;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -55,6 +57,22 @@ final class ClaimTest {
     assertThat(b.value(there)).isEqualTo("v");
     assertThat(a.fill(grant, "again")).isEqualTo(Fill.SKIPPED);
     fleet.assertAtRest();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void loadWhoseLeaseWasDeleted_wakesTheWaitersInOtherProcesses(boolean fills) {
+    AdoptedNode a = node("a");
+    AdoptedNode b = node("b");
+    Grant revoked = a.grant("k");
+    Claim waiter = b.claim("k");
+    fleet.advance(Duration.ofMillis(100));
+    fleet.redis.command("DEL", new String(AdoptedForm.leaseKey(bytes("k")), ISO_8859_1));
+
+    var unused = fills ? revoked.fill(bytes("old"), null) : revoked.skip(null);
+    fleet.advance(Duration.ofMillis(20));
+
+    assertThat(waiter.answer().getNow(null)).isInstanceOf(Grant.class);
   }
 
   @Test
