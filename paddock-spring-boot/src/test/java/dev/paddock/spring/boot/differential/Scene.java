@@ -43,6 +43,10 @@ final class Scene {
   }
 
   void draw() {
+    // Afterwards each instance knows the value's expiry, so that its next read is a refresh.
+    for (int i = 0; application.refreshes() && i < 2 * application.instances(); i++) {
+      start(on(i / 2, action(Kind.READ, HOT)));
+    }
     switch (random.nextInt(6)) {
       case 0 -> writeDuringLoad();
       case 1 -> loadDuringTransaction();

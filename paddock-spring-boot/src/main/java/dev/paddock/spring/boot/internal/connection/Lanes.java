@@ -31,7 +31,8 @@ final class Lanes {
   /** A release may be retried long after its refresh has ended, so owners only age out. */
   private static final int MAX_OWNERS = 1_024;
 
-  private final ThreadLocal<@Nullable Lane> starting = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Lane> STARTING = new ThreadLocal<>();
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<ByteBuffer, Lane> byOwner = new LinkedHashMap<>(16, 0.75f, true);
   private volatile boolean used;
@@ -39,11 +40,11 @@ final class Lanes {
   /** Gives a lane to the lease that the task asks for. */
   <T> T during(Lane lane, Supplier<T> task) {
     used = true;
-    starting.set(lane);
+    STARTING.set(lane);
     try {
       return task.get();
     } finally {
-      starting.remove();
+      STARTING.remove();
     }
   }
 
@@ -52,7 +53,7 @@ final class Lanes {
       return Lane.USUAL;
     }
     ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_BYTES);
-    Lane chosen = starting.get();
+    Lane chosen = STARTING.get();
     lock.lock();
     try {
       if (chosen != null && byOwner.put(owner, chosen) == null && byOwner.size() > MAX_OWNERS) {
