@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,6 +42,7 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.cache.support.NoOpCache;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.cache.RedisCacheManager;
@@ -235,6 +237,145 @@ final class CoordinationIT {
     }
     assertThat(log.getAll()).doesNotContain("does not return the values");
     assertThat(Protection.problems(there.context.getBeanFactory())).isEmpty();
+  }
+
+  /** A two-level cache whose local level is a manager bean, and which reports each put. */
+  private Instance twoLevel(Consumer<Object> onPut) {
+    return start(
+        context -> {
+          context.registerBean("local", CacheManager.class, () -> inMap(new ConcurrentHashMap<>()));
+          context.registerBean(
+              "cacheManager",
+              CacheManager.class,
+              () -> {
+                CacheManager local = context.getBean("local", CacheManager.class);
+                return new HomeMade.Manager(
+                    name -> new Publishing(local.getCache(name), values, onPut));
+              },
+              definition -> definition.setPrimary(true));
+        },
+        COORDINATE);
+  }
+
+  static class Publishing extends HomeMade.InMap {
+    private final Cache near;
+    private final Consumer<Object> onPut;
+
+    Publishing(Cache near, Map<Object, Object> values, Consumer<Object> onPut) {
+      super(near.getName(), values);
+      this.near = near;
+      this.onPut = onPut;
+    }
+
+    @Override
+    public void put(Object key, Object value) {
+      super.put(key, value);
+      onPut.accept(key);
+    }
+
+    public void evictLocal(Object key) {
+      near.evict(key);
+    }
+  }
+
+  @Test
+  void peer_thatDropsItsLocalCopyAfterAPut_leavesTheLoadedValue() {
+    Instance peer = twoLevel(key -> {});
+    Cache local = peer.context.getBean("local", CacheManager.class).getCache("books");
+    List<Consumer<Object>> listeners =
+        List.of(local::evict, key -> ((Publishing) peer.cache("books")).evictLocal(key));
+    for (Consumer<Object> listener : listeners) {
+      Instance here =
+          twoLevel(key -> CompletableFuture.runAsync(() -> listener.accept(key)).join());
+      for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC)) {
+        String key = UUID.randomUUID().toString();
+        shape.read(here.library, key, () -> "first");
+
+        assertThat(shape.read(here.library, key, () -> "second")).isEqualTo("first");
+      }
+    }
+  }
+
+  @Test
+  void peer_thatHasCalledNoMethod_revokesThroughTheTwoLevelCache() {
+    Instance here = twoLevel(key -> {});
+    Instance peer = twoLevel(key -> {});
+    HeldQuery old = new HeldQuery(() -> "old");
+    var load = later(() -> here.library.find(id, old));
+    old.awaitRuns(1);
+
+    peer.cache("books").evict(id);
+    old.release();
+
+    assertThat(load.join()).isEqualTo("old");
+    assertThat(values).isEmpty();
+  }
+
+  @Test
+  void syncHit_reachesTheCachesOwnLoadingGet_whichMayRefresh() {
+    CacheManager refreshing =
+        new HomeMade.Manager(
+            name ->
+                new HomeMade.InMap(name, values) {
+                  @Override
+                  public <T> T get(Object key, Callable<T> loader) {
+                    evict(key);
+                    return super.get(key, loader);
+                  }
+                });
+    Library library = start(manager(factory -> refreshing), COORDINATE).library;
+
+    assertThat(Stream.of("v1", "v2", "v3").map(version -> library.sync(id, () -> version)))
+        .containsExactly("v1", "v2", "v3");
+  }
+
+  @Test
+  void miss_thatWaitsForNobody_readsTheCacheOnce() {
+    AtomicInteger reads = new AtomicInteger();
+    CacheManager counting =
+        new HomeMade.Manager(
+            name ->
+                new HomeMade.InMap(name, values) {
+                  @Override
+                  protected Object lookup(Object key) {
+                    reads.incrementAndGet();
+                    return super.lookup(key);
+                  }
+                });
+    Library library = start(manager(factory -> counting), COORDINATE).library;
+
+    // A claim that a slow machine delays is followed by a second read.
+    eventually(
+        () -> {
+          reads.set(0);
+          library.find(UUID.randomUUID().toString(), () -> "Tides");
+          return reads.get() == 1;
+        });
+  }
+
+  static class Switchable extends HomeMade.Manager {
+    volatile boolean enabled = true;
+
+    Switchable(Map<Object, Object> values) {
+      super(name -> new HomeMade.InMap(name, values));
+    }
+
+    @Override
+    public Cache getCache(String name) {
+      return enabled ? super.getCache(name) : new NoOpCache(name);
+    }
+  }
+
+  @Test
+  void manager_withAFieldThatOthersCanSet_isNotProxied(CapturedOutput log) {
+    Instance instance = start(manager(factory -> new Switchable(values)), COORDINATE);
+    Instance.assertHerdLoadsOnce(Shape.PLAIN, instance);
+    instance.library.find(id, () -> "first");
+
+    ((Switchable) instance.context.getBean(CacheManager.class)).enabled = false;
+
+    assertThat(instance.library.find(id, () -> "second")).isEqualTo("second");
+    assertThat(log.getAll()).contains("Switchable", "field enabled");
   }
 
   private Instance transactionAware() {

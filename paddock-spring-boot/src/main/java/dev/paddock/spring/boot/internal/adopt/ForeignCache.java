@@ -63,7 +63,18 @@ public final class ForeignCache implements CommitFence.Target {
     return habits().isFailing();
   }
 
+  /** Whether changes of this cache say nothing about the value that a method is loading. */
+  boolean isLocalLevel() {
+    return shared.annotated().isLocalLevel(adopted.engine().name(), cache);
+  }
+
+  /** Whether {@code get(key, Callable)} is known to do no more for a hit than {@code get(key)}. */
+  public boolean hasPlainHits() {
+    return ForeignCaches.isRedisson(cache.getClass());
+  }
+
   public Cache.@Nullable ValueWrapper read(Object key) {
+    shared.annotated().onRead(adopted.engine().name(), cache);
     try {
       return ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(() -> cache.get(key));
     } catch (RuntimeException e) {

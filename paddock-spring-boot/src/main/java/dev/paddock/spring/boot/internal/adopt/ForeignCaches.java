@@ -60,6 +60,7 @@ public final class ForeignCaches {
       AdoptedStore store,
       LeaseRevoker revoker,
       KeyFormat<Object> keyText,
+      AnnotatedCaches annotated,
       Map<Object, CacheHabits> byEngine) {
     CacheHabits habits(AdoptedCache cache) {
       return byEngine.computeIfAbsent(cache.engine(), engine -> new CacheHabits(cache.name()));
@@ -71,6 +72,7 @@ public final class ForeignCaches {
   private final Supplier<KeyFormat<Object>> keyText;
   private final Map<Cache, Kind> kinds =
       new ConcurrentReferenceHashMap<>(16, ConcurrentReferenceHashMap.ReferenceType.WEAK);
+  private final AnnotatedCaches annotated = new AnnotatedCaches();
   private final AtomicReference<@Nullable Shared> shared = new AtomicReference<>();
 
   /** Null until startup, and if no cache is to be coordinated. */
@@ -123,6 +125,11 @@ public final class ForeignCaches {
     return CacheOptions.get(configuredName, properties, CacheSettings::getCoordinate).orElse(false);
   }
 
+  /** Notes that a cacheable method gets a cache from this manager. */
+  public void onDeclared(String name, CacheManager manager) {
+    annotated.onDeclared(name, manager);
+  }
+
   /** Returns null unless the cache is coordinated. */
   public @Nullable ForeignCache find(Cache cache) {
     RedisConnectionFactory redis = factory;
@@ -156,6 +163,7 @@ public final class ForeignCaches {
                         store,
                         new LeaseRevoker(store.route()),
                         keyText.get(),
+                        annotated,
                         new ConcurrentHashMap<>()));
   }
 
@@ -182,6 +190,18 @@ public final class ForeignCaches {
   public static boolean isLocal(CacheGraph graph) {
     return Stream.concat(graph.all(Cache.class), graph.all(CacheManager.class))
         .allMatch(ForeignCaches::isLocalClass);
+  }
+
+  /** Whether a Redis client is visible behind a cache. */
+  public static boolean reachesRedis(Cache cache) {
+    CacheGraph graph = new CacheGraph(cache);
+    return !graph.writerFields().isEmpty()
+        || graph.all(RedisConnectionFactory.class).findAny().isPresent()
+        || graph.all(Cache.class).anyMatch(each -> isRedisson(each.getClass()));
+  }
+
+  static boolean isRedisson(Class<?> type) {
+    return type.getName().startsWith("org.redisson.");
   }
 
   private static boolean isLocalClass(Object node) {

@@ -43,10 +43,15 @@ final class ForeignEntry extends IndirectEntry {
   private final boolean sync;
 
   private final long missMillis = System.currentTimeMillis();
+  private final long missNanos = System.nanoTime();
 
   /** The signal of a load that had ended before this miss. */
   private byte @Nullable [] outdated;
 
+  /** Completes if the claim waits. Null unless it is this caller's first, and goes to Redis. */
+  private @Nullable CompletableFuture<?> firstWait;
+
+  private boolean claimed;
   private boolean inProcess;
   private boolean alone;
 
@@ -72,7 +77,17 @@ final class ForeignEntry extends IndirectEntry {
             : outdated == null
                 ? coordinator.claim(engineKey, true, null, claimant)
                 : coordinator.claimInPlaceOf(engineKey, outdated, claimant);
+    firstWait = claimed || inProcess ? null : claim.waiting();
+    claimed = true;
     return claim.answer();
+  }
+
+  /** A prompt first claim would have found the signal of any load that ended after the miss. */
+  @Override
+  boolean isStillMissing() {
+    return firstWait != null
+        && !firstWait.isDone()
+        && System.nanoTime() - missNanos < SIGNAL_TIME.toNanos() / 2;
   }
 
   @Override

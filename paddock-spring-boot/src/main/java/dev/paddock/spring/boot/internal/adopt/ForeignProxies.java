@@ -9,6 +9,8 @@ import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.lang.reflect.Field;
+import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Map;
@@ -79,7 +81,7 @@ public final class ForeignProxies {
           default -> false;
         };
     ForeignCache foreign = changes && ForeignCaches.isObserved() ? caches.get().find(cache) : null;
-    return foreign == null
+    return foreign == null || foreign.isLocalLevel()
         ? call.proceed()
         : foreign.<@Nullable Object>change(args.length == 0 ? null : args[0], () -> proceed(call));
   }
@@ -98,8 +100,10 @@ public final class ForeignProxies {
     if (refused.contains(type)) {
       return target;
     }
+    String obstacle = null;
     try {
-      if (!hasOwnFinalMethod(type)) {
+      obstacle = obstacle(type);
+      if (obstacle == null) {
         ProxyFactory factory = new ProxyFactory(target);
         factory.setProxyTargetClass(true);
         factory.addAdvice(advice);
@@ -115,22 +119,38 @@ public final class ForeignProxies {
       Logs.of(ForeignCaches.class)
           .warn(
               type.getName()
-                  + " cannot be subclassed, or has a final method. Only @CacheEvict and @CachePut"
-                  + " stop its loads in progress from storing; direct calls of the cache do not.");
+                  + " cannot be proxied"
+                  + (obstacle == null ? "" : ", because " + obstacle)
+                  + ". Only @CacheEvict and @CachePut stop its loads in progress from storing;"
+                  + " direct calls of the cache do not.");
     }
     return target;
   }
 
-  private static boolean hasOwnFinalMethod(Class<?> type) {
+  /** A proxy has its own copy of each field, which final methods and other classes would use. */
+  private static @Nullable String obstacle(Class<?> type) {
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
-      int modifiers = method.getModifiers();
-      if (Modifier.isFinal(modifiers)
-          && (modifiers & (Modifier.PRIVATE | Modifier.STATIC)) == 0
-          && method.getDeclaringClass() != Object.class
-          && !method.getDeclaringClass().getName().startsWith("org.springframework.")) {
-        return true;
+      if (Modifier.isFinal(method.getModifiers()) && isExposed(method)) {
+        return "its method " + method.getName() + " is final";
       }
     }
-    return false;
+    for (Class<?> each = type; each != null; each = each.getSuperclass()) {
+      for (Field field : each.getDeclaredFields()) {
+        if (!Modifier.isFinal(field.getModifiers()) && isExposed(field)) {
+          return "its field " + field.getName() + " is neither private nor final";
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Spring's and Redisson's classes are known to work behind a proxy. */
+  private static boolean isExposed(Member member) {
+    Class<?> owner = member.getDeclaringClass();
+    return (member.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC)) == 0
+        && !member.isSynthetic()
+        && owner != Object.class
+        && !owner.getName().startsWith("org.springframework.")
+        && !ForeignCaches.isRedisson(owner);
   }
 }

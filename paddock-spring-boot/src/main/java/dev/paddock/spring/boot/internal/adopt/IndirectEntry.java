@@ -45,6 +45,11 @@ abstract class IndirectEntry implements ProtectedEntry {
   /** Whether Redis failed to answer the claim, so that another read could cost a second timeout. */
   abstract boolean isOutage(Grant grant);
 
+  /** Whether the grant proves that no load has stored the value since the caller's miss. */
+  boolean isStillMissing() {
+    return false;
+  }
+
   /** Completes with false if a value that this thread now loads must not be stored. */
   abstract CompletableFuture<Boolean> mayStore();
 
@@ -79,7 +84,7 @@ abstract class IndirectEntry implements ProtectedEntry {
     load = mine;
     Throwable failure = null;
     try {
-      Cache.ValueWrapper found = isOutage(grant) ? null : readAgain();
+      Cache.ValueWrapper found = isOutage(grant) || isStillMissing() ? null : readAgain();
       if (found == null) {
         return loader.get();
       }

@@ -259,7 +259,8 @@ public final class CachedCall implements CacheOperationInvoker {
       return ownGet.get();
     }
     if (hit != null) {
-      return (T) hit.get();
+      // A cache may refresh a value, or extend its life, only when it is given the loader.
+      return foreign.hasPlainHits() ? (T) hit.get() : ownGet.get();
     }
     ProtectedEntry entry = foreign.entry(key, true);
     if (entry == null) {

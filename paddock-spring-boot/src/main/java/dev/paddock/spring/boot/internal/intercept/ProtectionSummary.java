@@ -242,6 +242,9 @@ public final class ProtectionSummary {
     }
     Verdict best = null;
     for (String cache : operation.getCacheNames()) {
+      if (source instanceof CacheManager manager) {
+        foreign.onDeclared(cache, manager);
+      }
       Verdict verdict = judge.cache(source, cache);
       caches.merge(cache, verdict, Verdict::better);
       verdict = judge.call(verdict, source, method);
