@@ -10,13 +10,16 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
+import dev.paddock.spring.boot.internal.adopt.ForeignCaches;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.Outcome;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.manager.NativeEntry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -24,6 +27,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
  * Runs a method inside one {@link SharedLoad} for each of its protected caches, so that an eviction
@@ -41,7 +45,9 @@ final class MethodLoad {
   private final CallerContext context;
   private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
 
-  /** The operations that accept the method's result. Empty if the method has not run. */
+  private volatile boolean ran;
+
+  /** The operations that accept the result. */
   private volatile List<Operation> storing = List.of();
 
   MethodLoad(
@@ -86,6 +92,18 @@ final class MethodLoad {
     if (wasRefused().join()) {
       forOtherCaches(value, interceptor::evict);
     }
+    if (!ran && fillLocalCaches(value)) {
+      Target shared = targets.get(0);
+      Cache.ValueWrapper current;
+      try {
+        current =
+            ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(
+                () -> shared.cache.get(shared.key));
+      } catch (RuntimeException e) {
+        current = null;
+      }
+      correctLocalCaches(value, current);
+    }
     return value;
   }
 
@@ -107,7 +125,8 @@ final class MethodLoad {
   /** The method is given the innermost load, by which nested calls are recognized. */
   CompletableFuture<@Nullable Object> retrieve(
       Function<@Nullable SharedLoad, CompletableFuture<@Nullable Object>> method) {
-    return retrieve(0, parent, method).thenCompose(this::undoIfRefused);
+    return retrieve(0, parent, method)
+        .thenCompose(value -> ran ? undoIfRefused(value) : afterWaiting(value));
   }
 
   private CompletableFuture<@Nullable Object> retrieve(
@@ -137,9 +156,63 @@ final class MethodLoad {
   }
 
   private @Nullable Object onResult(@Nullable Object value) {
+    ran = true;
     storing = operations.stream().filter(operation -> operation.stores(value)).toList();
     forOtherCaches(value, (cache, key) -> interceptor.put(cache, key, value));
     return value;
+  }
+
+  private CompletableFuture<@Nullable Object> afterWaiting(@Nullable Object value) {
+    // The load is also how an asynchronous method reads a native cache, so this may be a hit.
+    if (targets.stream().anyMatch(target -> target.entry instanceof NativeEntry)
+        || !fillLocalCaches(value)) {
+      return completedFuture(value);
+    }
+    Target shared = targets.get(0);
+    return completedFuture(shared.key)
+        .thenCompose(key -> requireNonNull(shared.cache.retrieve(key)))
+        .<@Nullable Object>handleAsync(
+            (found, failure) -> {
+              correctLocalCaches(
+                  value,
+                  found == null || found instanceof Cache.ValueWrapper
+                      ? (Cache.ValueWrapper) found
+                      : new SimpleValueWrapper(found));
+              return value;
+            },
+            Coordinator.of(shared.entry.engine()).executor());
+  }
+
+  /** Another caller's load may have run in another process. Returns whether anything was put. */
+  private boolean fillLocalCaches(@Nullable Object value) {
+    storing =
+        operations.stream()
+            .filter(operation -> operation.isCacheable() && !localCaches(operation).isEmpty())
+            .filter(operation -> operation.stores(value))
+            .toList();
+    forLocalCaches(value, (cache, key) -> interceptor.put(cache, key, value));
+    return !storing.isEmpty();
+  }
+
+  /** A waiter has no lease, so only a read after its puts can reveal a change that they undid. */
+  private void correctLocalCaches(@Nullable Object value, Cache.@Nullable ValueWrapper current) {
+    if (current == null) {
+      forLocalCaches(value, interceptor::evict);
+    } else if (!Objects.deepEquals(current.get(), value)) {
+      forLocalCaches(value, (cache, key) -> interceptor.put(cache, key, current.get()));
+    }
+  }
+
+  private void forLocalCaches(@Nullable Object value, BiConsumer<Cache, Object> action) {
+    for (Operation operation : storing) {
+      localCaches(operation).forEach(cache -> action.accept(cache, operation.key(value)));
+    }
+  }
+
+  private List<Cache> localCaches(Operation operation) {
+    return otherCaches(operation).stream()
+        .filter(cache -> !ForeignCaches.reachesRedis(cache))
+        .toList();
   }
 
   private CompletableFuture<@Nullable Object> undoIfRefused(@Nullable Object value) {
