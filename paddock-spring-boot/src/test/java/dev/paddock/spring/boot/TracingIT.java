@@ -40,6 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Spans of loads and waits, as Brave reports them. */
 @Tag("ci")
@@ -243,7 +244,7 @@ final class TracingIT {
   private void subscribe(Library library) {
     Observation subscriber = Observation.start("subscriber", REGISTRY);
     library
-        .mono(id, () -> Mono.fromFuture(() -> later(() -> 1)).then(request()))
+        .mono(id, () -> request().subscribeOn(Schedulers.parallel()))
         .contextWrite(context -> context.put(CONTEXT_KEY, subscriber))
         .block();
     subscriber.stop();
@@ -251,10 +252,10 @@ final class TracingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
-  void mono_takesItsParentFromTheSubscriber_andPassesTheLoadOn(String mode) {
+  void mono_takesItsParentFromTheSubscriber_andKeepsItsObservation(String mode) {
     subscribe(instance(mode).library);
 
-    assertThat(tree()).containsExactlyInAnyOrder("subscriber > load", "load > request");
+    assertThat(tree()).containsExactlyInAnyOrder("subscriber > load", "subscriber > request");
   }
 
   @ParameterizedTest
@@ -269,13 +270,34 @@ final class TracingIT {
             throw failure;
           };
 
-      assertThatThrownBy(() -> shape.read(library, id + shape, failing))
+      assertThatThrownBy(() -> observe("miss", () -> shape.read(library, id + shape, failing)))
           .hasMessageContaining("no database");
 
-      assertThat(SPANS).as("%s", shape).hasSize(1);
+      assertThat(tree()).as("%s", shape).containsExactly("miss > load");
       assertThat(SPANS.get(0).error()).isSameAs(failure);
       assertThat(SPANS.get(0).tags()).containsEntry("end", "failed");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {Instance.ADOPTED, NATIVE})
+  void method_stillSeesTheCallersObservation(String mode) {
+    Library library = instance(mode).library;
+    for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC)) {
+      Library.Query current = () -> REGISTRY.getCurrentObservation().getContext().getName();
+
+      assertThat(observe("request", () -> shape.read(library, id + shape, current)))
+          .isEqualTo("request");
+    }
+  }
+
+  @Test
+  void call_withoutASpan_startsNoTrace() {
+    for (Shape shape : Shape.values()) {
+      shape.read(instance(Instance.ADOPTED).library, id + shape, () -> "Tides");
+    }
+
+    assertThat(SPANS).isEmpty();
   }
 
   @Test

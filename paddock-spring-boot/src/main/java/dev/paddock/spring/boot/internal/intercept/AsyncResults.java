@@ -7,7 +7,6 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.async.Completions;
-import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.lang.reflect.Method;
@@ -99,11 +98,6 @@ final class AsyncResults {
                             detached
                                 ? Caller.withoutTransaction(subscriber)
                                 : Context.of(subscriber);
-                        if (innermost != null) {
-                          context =
-                              context.putNonNull(
-                                  CallTrace.CONTEXT_KEY, innermost.trace().loadObservation());
-                        }
                         CompletableFuture<@Nullable Object> running =
                             body.get()
                                 .cast(Object.class)

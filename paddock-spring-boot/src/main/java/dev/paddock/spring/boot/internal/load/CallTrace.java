@@ -53,9 +53,4 @@ public class CallTrace {
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
     return method.get();
   }
-
-  /** The observation of the asynchronous load that has started, for its publisher's context. */
-  public @Nullable Object loadObservation() {
-    return null;
-  }
 }

@@ -12,6 +12,7 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Span;
 import io.micrometer.tracing.Tracer;
+import io.micrometer.tracing.handler.TracingObservationHandler.TracingContext;
 import java.util.Locale;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -20,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Traces a call with Micrometer observations, whose names and key values follow those of {@code
- * PaddockObservations}. They never include the cache key, which may be a token.
+ * Traces a call with spans, whose tags follow those of {@code PaddockObservations}. They never
+ * include the cache key, which may be a token. It starts no observation, because that would take
+ * the key values that the method adds to its caller's.
  */
 @SuppressWarnings("try") // Scopes are only opened and closed.
 final class ObservedCall extends CallTrace {
@@ -30,25 +32,14 @@ final class ObservedCall extends CallTrace {
 
   private final ObservationRegistry registry;
   private final Tracer tracer;
-  private final @Nullable Observation parent;
+  private final @Nullable Span parent;
 
-  /** The caller's span, which need not belong to an observation. */
-  private final @Nullable Span parentSpan;
-
-  private volatile @Nullable Observation load;
-
-  private ObservedCall(
-      ObservationRegistry registry,
-      Tracer tracer,
-      @Nullable Observation parent,
-      @Nullable Span parentSpan) {
+  private ObservedCall(ObservationRegistry registry, Tracer tracer, @Nullable Span parent) {
     this.registry = registry;
     this.tracer = tracer;
     this.parent = parent;
-    this.parentSpan = parentSpan;
   }
 
-  /** Without a tracer, observations would only add timers that nobody has asked for. */
   static Supplier<CallTrace> sourceIn(BeanFactory beans) {
     Tracer tracer = beans.getBeanProvider(Tracer.class).getIfUnique();
     ObservationRegistry registry =
@@ -58,95 +49,87 @@ final class ObservedCall extends CallTrace {
     if (tracer == null || registry == null) {
       return () -> NONE;
     }
-    return () ->
-        new ObservedCall(registry, tracer, registry.getCurrentObservation(), tracer.currentSpan());
+    return () -> new ObservedCall(registry, tracer, tracer.currentSpan());
   }
 
   @Override
   CallTrace subscribing(@Nullable Object observation) {
-    return observation instanceof Observation subscriber && !subscriber.equals(parent)
-        ? new ObservedCall(registry, tracer, subscriber, null)
-        : new ObservedCall(registry, tracer, parent, parentSpan);
+    TracingContext tracing =
+        observation instanceof Observation subscriber
+            ? subscriber.getContextView().get(TracingContext.class)
+            : null;
+    return tracing == null ? this : new ObservedCall(registry, tracer, tracing.getSpan());
   }
 
   @Override
   public WaitObserver waits(String cache) {
     return () -> {
-      Observation wait = start(WAIT, "wait for ", cache);
-      return end -> stop(wait, end.name().toLowerCase(Locale.ROOT));
+      Span wait = start(WAIT, "wait for ", cache);
+      return end -> {
+        if (wait != null) {
+          stop(wait, end.name().toLowerCase(Locale.ROOT));
+        }
+      };
     };
   }
 
   @Override
   public <T, E extends Exception> @Nullable T load(String cache, Body<T, E> method) throws E {
-    Observation observation = start(LOAD, "load ", cache);
-    T value = run(observation, method);
-    stop(observation, "loaded");
+    Span span = start(LOAD, "load ", cache);
+    if (span == null) {
+      return method.run();
+    }
+    T value = run(span, method);
+    stop(span, "loaded");
     return value;
   }
 
   @Override
   public CompletableFuture<@Nullable Object> loadAsync(
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
-    Observation observation = start(LOAD, "load ", cache);
-    load = observation.isNoop() ? null : observation;
-    return requireNonNull(run(observation, method::get))
+    Span span = start(LOAD, "load ", cache);
+    if (span == null) {
+      return method.get();
+    }
+    return requireNonNull(run(span, method::get))
         .whenComplete(
             (value, failure) -> {
               if (failure == null) {
-                stop(observation, "loaded");
+                stop(span, "loaded");
               } else {
-                fail(observation, failure);
+                fail(span, failure);
               }
             });
   }
 
-  @Override
-  public @Nullable Object loadObservation() {
-    return load;
+  /** Returns null if the caller has no span, or the registry's predicates reject the name. */
+  private @Nullable Span start(String name, String verb, String cache) {
+    if (parent == null || Observation.createNotStarted(name, registry).isNoop()) {
+      return null;
+    }
+    Span span = tracer.nextSpan(parent);
+    return span == null ? null : span.name(verb + cache).tag("cache", cache).start();
   }
 
-  /**
-   * A wait may start on another caller's thread, and Micrometer prefers a thread's current span to
-   * the parent observation. So the caller's span is made current first.
-   */
-  private Observation start(String name, String verb, String cache) {
-    try (Tracer.SpanInScope scope = tracer.withSpan(parentSpan)) {
-      Observation observation =
-          Observation.createNotStarted(name, registry)
-              .contextualName(verb + cache)
-              .lowCardinalityKeyValue("cache", cache);
-      if (!observation.isNoop()) {
-        observation.getContext().setParentObservation(parent);
-      }
-      return observation.start();
-    }
-  }
-
-  /** The scope of a disabled observation would hide the caller's from the method. */
-  private static <T, E extends Exception> @Nullable T run(
-      Observation observation, Body<T, E> method) throws E {
-    if (observation.isNoop()) {
-      return method.run();
-    }
-    try (Observation.Scope scope = observation.openScope()) {
+  private <T, E extends Exception> @Nullable T run(Span span, Body<T, E> method) throws E {
+    try (Tracer.SpanInScope scope = tracer.withSpan(span)) {
       return method.run();
     } catch (Throwable e) {
-      fail(observation, e);
+      fail(span, e);
       throw e;
     }
   }
 
-  private static void fail(Observation observation, Throwable failure) {
+  private static void fail(Span span, Throwable failure) {
     Throwable cause = Outcome.original(Completions.unwrap(failure));
     if (cause instanceof CancellationException) {
-      stop(observation, "cancelled");
+      stop(span, "cancelled");
     } else {
-      stop(observation.error(cause), "failed");
+      stop(span.error(cause), "failed");
     }
   }
 
-  private static void stop(Observation observation, String end) {
-    observation.lowCardinalityKeyValue("end", end).stop();
+  private static void stop(Span span, String end) {
+    span.tag("end", end).end();
   }
 }
