@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal;
 import static java.util.Objects.requireNonNull;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.Member;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,6 +99,11 @@ public final class SpringInternals {
     return ACCESSIBLE.get(owner.getClass()).stream()
         .map(field -> new Reference(owner, field))
         .toList();
+  }
+
+  /** Describes the instance fields of a class and its superclasses. */
+  public static List<? extends Member> fields(Class<?> type) {
+    return ACCESSIBLE.get(type);
   }
 
   /** Gives an instance of a subclass the same field values as the source. */

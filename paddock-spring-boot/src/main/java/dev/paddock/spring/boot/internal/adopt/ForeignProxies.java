@@ -9,7 +9,6 @@ import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
-import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -134,11 +133,9 @@ public final class ForeignProxies {
         return "its method " + method.getName() + " is final";
       }
     }
-    for (Class<?> each = type; each != null; each = each.getSuperclass()) {
-      for (Field field : each.getDeclaredFields()) {
-        if (!Modifier.isFinal(field.getModifiers()) && isExposed(field)) {
-          return "its field " + field.getName() + " is neither private nor final";
-        }
+    for (Member field : SpringInternals.fields(type)) {
+      if (!Modifier.isFinal(field.getModifiers()) && isExposed(field)) {
+        return "its field " + field.getName() + " is neither private nor final";
       }
     }
     return null;
