@@ -337,7 +337,7 @@ final class AdoptedRefreshTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void valueThatIsPutWithAShorterTtl_isRefreshedOnlyLateInThatTtl(boolean fraction) {
-    ttl = () -> Duration.ofSeconds(600);
+    ttl = () -> Duration.ofMinutes(10);
     AdoptedNode a = fraction ? at(0.8, "a") : node("a", builder -> builder.earlyRefresh(10));
     age(a, "k", 900);
     IntStream.range(0, fraction ? 0 : 7).forEach(i -> hit(a, "k"));
