@@ -68,8 +68,9 @@ elseif found then
     return end_epoch()
   end
   local expiry = replaced_expiry(record)
+  local moved = filled_by == 0 and expiry > 0 and now + read('PTTL', V) - expiry or 0
   -- TIME and PTTL do not read the clock at the same moment.
-  if filled_by == 0 and expiry > 0 and math.abs(now + read('PTTL', V) - expiry) > 250 then
+  if moved > 250 or moved < -250 then
     return end_epoch()
   end
   if filled_by > seq then
