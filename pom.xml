@@ -770,6 +770,19 @@
               </execution>
             </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Source and Javadoc jars: for every release, and for ./paddock install. -->
+    <profile>
+      <id>api-docs</id>
+      <activation>
+        <property>
+          <name>release.url</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
           <!-- For the source jar only: by this phase, resources have been copied. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
