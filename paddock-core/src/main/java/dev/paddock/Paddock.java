@@ -410,6 +410,9 @@ public final class Paddock implements AutoCloseable {
       if (shutdownHook == null || shutdownHook) {
         engine.closeOnShutdown();
       }
+      if (environment == null) {
+        WarmUp.startOnce();
+      }
       return new Paddock(engine);
     }
   }

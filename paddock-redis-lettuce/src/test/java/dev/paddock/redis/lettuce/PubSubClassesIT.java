@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The first stampede does not wait for Lettuce to generate its pub/sub classes. */
+/** The first stampede does not wait for Lettuce's pub/sub classes, or for those of a load. */
 final class PubSubClassesIT {
   /** Connects and stays idle until its input ends. */
   static final class Idle {
@@ -60,7 +60,8 @@ final class PubSubClassesIT {
             () -> {
               String printed = Files.readString(output);
               return printed.contains("connected: ")
-                  && printed.contains(RedisPubSubCommands.class.getName());
+                  && printed.contains(RedisPubSubCommands.class.getName())
+                  && printed.contains("dev.paddock.internal.load.FillWriter");
             });
         assertThat(connections(redis)).isEqualTo(before + 1);
       } finally {

@@ -1,0 +1,55 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock;
+
+import dev.paddock.internal.SystemEnvironment;
+import dev.paddock.spi.Environment;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Runs one load and one wait in the background, on a private cache that has no Redis behind it.
+ *
+ * <p>The JVM loads a class, and generates that of a lambda, when the code first runs. Without a
+ * warm-up, all callers of a new process's first stampede would wait for that.
+ */
+final class WarmUp {
+  private static final System.Logger log = System.getLogger("dev.paddock");
+  private static final AtomicBoolean started = new AtomicBoolean();
+
+  private WarmUp() {}
+
+  /** Uses threads of its own, so that the application can close its instance at any time. */
+  static void startOnce() {
+    if (started.compareAndSet(false, true)) {
+      Environment environment = SystemEnvironment.create();
+      environment.executor().execute(() -> runQuietly(environment));
+    }
+  }
+
+  private static void runQuietly(Environment environment) {
+    try {
+      run(environment, Paddock.newBuilder());
+    } catch (RuntimeException | LinkageError e) {
+      log.log(System.Logger.Level.DEBUG, "The warm-up failed", e);
+    }
+  }
+
+  /** Closes the environment at the end. */
+  static void run(Environment environment, Paddock.Builder builder) {
+    try (Paddock paddock =
+        builder
+            .environment(environment)
+            .store((surroundings, options) -> new WarmUpStore(surroundings))
+            .commandTimeout(Duration.ofHours(1)) // so that a starved JVM logs no outage
+            .closeOnShutdown(false)
+            .build()) {
+      Cache<String, String> cache =
+          paddock.<String, String>cache("warm-up", Codecs.string()).build();
+      cache.get("loaded", key -> key);
+      cache.get("awaited", key -> key);
+    }
+  }
+}

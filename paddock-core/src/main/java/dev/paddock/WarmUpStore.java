@@ -1,0 +1,128 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock;
+
+import dev.paddock.spi.AcquireReply;
+import dev.paddock.spi.AcquireReply.Status;
+import dev.paddock.spi.AcquireRequest;
+import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.ChangeListener;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.ExtendOutcome;
+import dev.paddock.spi.FillOutcome;
+import dev.paddock.spi.FillRequest;
+import dev.paddock.spi.FillStore;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.PutOutcome;
+import dev.paddock.spi.ReadReply;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The scripted store of {@link WarmUp}. Every read misses. The first load gets the lease, and later
+ * ones wait and are notified of the first one's value.
+ */
+final class WarmUpStore implements FillStore {
+  private static final long EPOCH = 1;
+
+  private final Environment environment;
+  private volatile @Nullable StoredEntry filled;
+
+  WarmUpStore(Environment environment) {
+    this.environment = environment;
+  }
+
+  /** Replies on another thread, as a Redis client does. */
+  private <T> CompletionStage<T> reply(T reply) {
+    return CompletableFuture.supplyAsync(() -> reply, environment.executor());
+  }
+
+  @Override
+  public CompletionStage<ReadReply> read(StoreKey key) {
+    return reply(ReadReply.MISSING);
+  }
+
+  @Override
+  public CompletionStage<AcquireReply> acquire(AcquireRequest request) {
+    Status status = filled == null ? Status.GRANTED : Status.WAIT;
+    return reply(new AcquireReply(status, EPOCH, 1, request.leaseMillis(), null, false));
+  }
+
+  @Override
+  public CompletionStage<FillOutcome> fill(FillRequest request) {
+    filled = request.entry();
+    return reply(FillOutcome.STORED);
+  }
+
+  @Override
+  public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
+    environment.executor().execute(() -> onHint.accept(filled));
+    return new HintSubscription() {
+      @Override
+      public CompletionStage<Boolean> ready() {
+        // Never confirmed: another look could overtake the only notification and discard it.
+        return new CompletableFuture<>();
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public CompletionStage<ExtendOutcome> extend(
+      StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis) {
+    return reply(ExtendOutcome.EXTENDED);
+  }
+
+  @Override
+  public CompletionStage<Boolean> release(
+      StoreKey key, String owner, long coolDownMillis, long graceMillis) {
+    return reply(true);
+  }
+
+  @Override
+  public long nowMillis(StoreKey key) {
+    return environment.wallMillis();
+  }
+
+  @Override
+  public long earliestMillis(StoreKey key) {
+    return environment.wallMillis();
+  }
+
+  @Override
+  public void close() {}
+
+  @Override
+  public CompletionStage<PutOutcome> put(
+      StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public CompletionStage<Void> expire(StoreKey key, long holdOffMillis) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public CompletionStage<Long> raiseBarrier(BarrierRequest request) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public HintSubscription watch(byte[] space, ChangeListener listener) {
+    throw new UnsupportedOperationException();
+  }
+}

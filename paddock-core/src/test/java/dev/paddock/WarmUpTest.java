@@ -1,0 +1,38 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.internal.SystemEnvironment;
+import dev.paddock.spi.Environment;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
+import org.junit.jupiter.api.Test;
+
+/** The warm-up hides its failures, so only this test notices if it stops reaching the code. */
+final class WarmUpTest {
+  @Test
+  void run_loadsOneKeyAndWaitsForAnother_thenEndsItsThreads() {
+    Queue<CacheEvent> events = new ConcurrentLinkedQueue<>();
+    Environment environment = SystemEnvironment.create();
+
+    WarmUp.run(environment, Paddock.newBuilder().listener(events::add));
+
+    assertThat(events)
+        .filteredOn(CacheEvent.LoadStarted.class::isInstance)
+        .extracting(CacheEvent::key)
+        .containsExactly("warm-up:loaded");
+    assertThat(events)
+        .filteredOn(CacheEvent.WaitEnded.class::isInstance)
+        .extracting(event -> event.key() + " " + ((CacheEvent.WaitEnded) event).end())
+        .containsExactly("warm-up:awaited ANSWERED");
+    assertThat(events).noneMatch(CacheEvent.StoreFailed.class::isInstance);
+    assertThatThrownBy(() -> environment.schedule(() -> {}, 0))
+        .isInstanceOf(RejectedExecutionException.class);
+  }
+}
