@@ -23,7 +23,6 @@ import dev.paddock.internal.claim.Writes;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,7 +97,7 @@ final class AsideRead<V, E extends Exception> {
           key.claimRefresh(
               () -> refreshes.claim(key.engineKey(), bytes, timeToLive, true, claimant(0)));
       V value =
-          await(claim.answer()).join() instanceof Grant grant
+          Claim.await(claim.answer()).join() instanceof Grant grant
               ? new AsideFill<>(key, timeToLive).load(grant, loader, Reason.REFRESH)
               : null;
       return value == null ? hit : value;
@@ -187,7 +186,7 @@ final class AsideRead<V, E extends Exception> {
     if (!waits) {
       claim.waiting().thenRun(() -> claim.answer().cancel(false));
     }
-    return await(claim.answer());
+    return Claim.await(claim.answer());
   }
 
   /** Each call site has a loader class of its own, so load times are compared by that. */
@@ -201,19 +200,6 @@ final class AsideRead<V, E extends Exception> {
         awaitedLoads >= ATTEMPTS,
         caller.holdsLock(),
         caller.observer());
-  }
-
-  /** An interrupt withdraws the claim, and the thread keeps its flag. */
-  private static CompletableFuture<Claim.Answer> await(CompletableFuture<Claim.Answer> answer) {
-    try {
-      answer.handle((found, failure) -> true).get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      answer.cancel(false);
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
-    }
-    return answer;
   }
 
   /** Paddock's own exceptions reach only applications that have configured what causes them. */
@@ -268,7 +254,7 @@ final class AsideRead<V, E extends Exception> {
   private @Nullable Grant permit() {
     Claimant caller = new Claimant(null, key.claimant().holdsConnection(), 0, false);
     CompletableFuture<Claim.Answer> answer =
-        await(coordinator.acquirePermit(true, caller).answer());
+        Claim.await(coordinator.acquirePermit(true, caller).answer());
     if (answer.isCancelled()) {
       throw new PaddockInterruptedException("interrupted while waiting for a load permit", null);
     }

@@ -5,6 +5,7 @@
 package dev.paddock.internal.claim;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,4 +31,20 @@ public interface Claim {
 
   /** Completes when the caller starts to wait for another load or for a permit. */
   CompletableFuture<?> waiting();
+
+  /**
+   * Blocks until a claim's answer is complete, and returns it. An interrupt withdraws the claim,
+   * and the thread keeps its flag.
+   */
+  static CompletableFuture<Answer> await(CompletableFuture<Answer> answer) {
+    try {
+      answer.handle((found, failure) -> true).get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      answer.cancel(false);
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+    return answer;
+  }
 }

@@ -14,7 +14,6 @@ import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThread;
 import dev.paddock.spring.boot.internal.load.Outcome;
-import dev.paddock.spring.boot.internal.load.Permits;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
 import java.nio.ByteBuffer;
@@ -123,7 +122,7 @@ public final class AdoptedEntry implements ProtectedEntry {
       answer = read.cache().coordinator().claimInProcess(read.key(), true, claimant).answer();
       timedOut = read.needsLeaseToStore();
     }
-    Permits.await(answer);
+    Claim.await(answer);
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
       return answer(answer);
     }

@@ -11,7 +11,6 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.load.Outcome;
-import dev.paddock.spring.boot.internal.load.Permits;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.UnstoredResult;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +74,7 @@ abstract class IndirectEntry implements ProtectedEntry {
   @Override
   public @Nullable Object get(Supplier<@Nullable Object> loader, Claimant claimant) {
     CompletableFuture<Claim.Answer> answer = claim(claimant);
-    Permits.await(answer);
+    Claim.await(answer);
     if (answer.isCompletedExceptionally() || !(answer.join() instanceof Grant grant)) {
       return afterSignal(ClaimAnswers.bytes(answer, cache), loader, claimant);
     }

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +35,7 @@ public final class Permits {
     Claimant caller = new Claimant(null, HeldConnections.onThisThread(), 0, false);
     CompletableFuture<Claim.Answer> answer =
         Coordinator.of(engine).acquirePermit(true, caller).answer();
-    await(answer);
+    Claim.await(answer);
     if (answer.isCancelled()) {
       throw new TooManyLoadsException("interrupted while waiting for a load permit");
     }
@@ -75,18 +74,6 @@ public final class Permits {
         ? Workers.start(method)
         : Workers.start(() -> within(permit.scope(), method))
             .whenComplete((value, failure) -> permit.skip(null));
-  }
-
-  /** Waits for a claim to end. An interrupt withdraws it, and the thread keeps its flag. */
-  public static void await(CompletableFuture<Claim.Answer> answer) {
-    try {
-      answer.handle((found, failure) -> true).get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      answer.cancel(false);
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
-    }
   }
 
   /** Returns null if the cache is switched off or closed, and so limits nothing. */
