@@ -116,6 +116,18 @@ final class LauncherTest {
   }
 
   @Test
+  void install_buildsTheSourceAndJavadocJars() throws Exception {
+    for (String file : List.of("pom.xml", "paddock-bom/pom.xml", "build/project.sh")) {
+      Files.createDirectories(home.resolve(file).getParent());
+      Files.copy(Path.of("..", file), home.resolve(file));
+    }
+    program("mvn", "#!/bin/sh\necho \"$*\"\n");
+
+    assertThat(run("C", "install")).contains("-Papi-docs install");
+    assertThat(home.resolve("pom.xml")).content().contains("<id>api-docs</id>");
+  }
+
+  @Test
   void help_ofACommand_isThatOfTheCommandAndTakesNoBuild() throws Exception {
     assertThat(run("C", "help", "doctor")).contains("doctor\n--help\n");
     assertThat(run("C", "help", "benchmark")).contains("--plot");
