@@ -118,13 +118,17 @@ run_quick() {
   force_compilation
   record_tier ci "failover, several JVMs or installed programs"
   record_tier full "version matrix and long runs"
-  verify "Lint, unit tests and embedded servers"
+  if [ -z "$module" ] || [[ $module == *spring-boot-compat ]]; then
+    record_skip "integration tests on Spring Boot 3.5" "left to ./paddock test --ci"
+  fi
+  verify "Lint, unit tests and embedded servers" -Dpaddock.tier=quick
 }
 
 run_ci() {
   local unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
   record_tier full "version matrix and long runs"
-  verify "Failover, several JVMs and installed programs" "${unchecked[@]}" -Dgroups=ci -DexcludedGroups=full
+  verify "Failover, several JVMs and installed programs" "${unchecked[@]}" \
+    -Dpaddock.tier=ci -Dgroups=ci -DexcludedGroups=full
   check_lab_page
   if find_jdk25; then
     verify "Smoke run on JDK 25" "${unchecked[@]}" -Dmaven.main.skip -Djvm="$jdk25/bin/java" \

@@ -135,6 +135,12 @@ final class TestCommandTest {
   }
 
   @Test
+  void quickTier_saysThatItLeavesTheOlderSpringBootToTheNext() throws Exception {
+    assertThat(run(0)).contains("Spring Boot 3.5: left to ./paddock test --ci");
+    assertThat(home.resolve("target/test-quick.log")).content().contains("-Dpaddock.tier=quick");
+  }
+
+  @Test
   void failedTest_isNamed() throws Exception {
     maven(1, "<testcase name=\"a\" classname=\"p.BadIT\">\n<failure/>\n</testcase>\n");
 
