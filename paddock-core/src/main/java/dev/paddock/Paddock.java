@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.internal.cache.Engine;
+import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.store.LateStore;
 import dev.paddock.spi.Environment;
@@ -393,7 +394,11 @@ public final class Paddock implements AutoCloseable {
       try {
         opened =
             withoutStore != null && withoutStore
-                ? LateStore.open(store, surroundings, options)
+                ? LateStore.open(
+                    store,
+                    surroundings,
+                    options,
+                    connectTimeout == null && store instanceof BackgroundStoreFactory)
                 : store.open(surroundings, options);
       } catch (RuntimeException e) {
         surroundings.close();

@@ -5,11 +5,13 @@
 package dev.paddock.internal;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Opening<S> {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private final Environment env;
@@ -31,6 +34,7 @@ public final class Opening<S> {
   private final ShortLock lock = new ShortLock();
   private volatile @Nullable S opened;
   private volatile @Nullable StoreException failure;
+  private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
   private boolean closed; // under the lock
 
   /**
@@ -58,15 +62,57 @@ public final class Opening<S> {
     try {
       now();
     } catch (StoreException e) {
+      onFirstFailure(e, meanwhile);
+    }
+  }
+
+  /**
+   * Opens in the background, and waits briefly so that a healthy store is usually open on return.
+   *
+   * @param meanwhile what the absence means to callers, for the log
+   */
+  public void soonOrLater(String meanwhile) {
+    CompletableFuture<Boolean> attempt = new CompletableFuture<>();
+    firstAttempt = attempt;
+    env.executor()
+        .execute(
+            () -> {
+              try {
+                keep(open.get());
+              } catch (StoreException e) {
+                onFirstFailure(e, meanwhile);
+              } catch (RuntimeException | Error e) {
+                onFirstFailure(cannotOpen(e), meanwhile);
+              } finally {
+                attempt.complete(true);
+              }
+            });
+    CompletableFuture<Boolean> waited = attempt.copy();
+    Environment.Timer limit = env.schedule(() -> waited.complete(false), BRIEF_WAIT_NANOS);
+    waited.join();
+    limit.cancel();
+  }
+
+  /** Completes normally when the first attempt has ended, whether or not it opened the store. */
+  public CompletableFuture<Boolean> firstAttempt() {
+    return firstAttempt;
+  }
+
+  private void onFirstFailure(StoreException e, String meanwhile) {
+    failure = e;
+    if (!isClosed()) {
       LOGGER.log(
           System.Logger.Level.WARNING,
           "started without the store and will keep retrying; "
               + meanwhile
               + " until then: "
               + e.getMessage());
-      failure = e;
       later();
     }
+  }
+
+  private static StoreException cannotOpen(Throwable cause) {
+    return new StoreException("the store can't be opened: " + cause, cause, false);
   }
 
   /** Not all processes at the same moment. */
@@ -109,11 +155,18 @@ public final class Opening<S> {
       LOGGER.log(System.Logger.Level.DEBUG, "gave up opening the store", e);
       return;
     } catch (RuntimeException e) {
-      failure = new StoreException("the store can't be opened: " + e, e, false);
+      failure = cannotOpen(e);
       LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened; retrying", e);
       later();
       return;
     }
+    if (keep(store)) {
+      LOGGER.log(System.Logger.Level.INFO, "the store is now available");
+    }
+  }
+
+  /** Returns false if the store was no longer wanted. */
+  private boolean keep(S store) {
     boolean late;
     lock.lock();
     try {
@@ -126,9 +179,8 @@ public final class Opening<S> {
     }
     if (late) {
       discard.accept(store);
-    } else {
-      LOGGER.log(System.Logger.Level.INFO, "the store is now available");
     }
+    return !late;
   }
 
   public boolean isClosed() {

@@ -138,6 +138,12 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     flights.reservePermits();
   }
 
+  @Override
+  public CompletableFuture<?> releaseLeases() {
+    return CompletableFuture.allOf(
+        flights.all().stream().map(flight -> flight.stop(false)).toArray(CompletableFuture[]::new));
+  }
+
   @SuppressWarnings("unchecked") // No loader or fallback ever sees the key of a claim.
   private ClaimCall<K, V> call(
       byte[] key,

@@ -6,6 +6,7 @@ package dev.paddock.internal.claim;
 
 import dev.paddock.Cache;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,12 @@ public interface Coordinator {
    * one permit of each of its load limits is only for callers that hold a connection.
    */
   void reservePermits();
+
+  /**
+   * Releases the fill leases of running loads, because the store is about to become unreachable.
+   * The loads continue, and the cache stays usable.
+   */
+  CompletableFuture<?> releaseLeases();
 
   /** Reports one of the application's own reads to listeners and meters. */
   void onRead(byte[] key, boolean hit);

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store that could not be opened at the start: is opened in the background, again until that
- * succeeds. Until then its operations fail at once and have not happened. Thread-safe.
+ * succeeds. Its operations wait for a first attempt that is still running. After that, and until it
+ * is open, they fail immediately and have not happened. Thread-safe.
  */
 public final class LateStore implements FillStore {
   private final Opening<FillStore> opening;
@@ -55,12 +56,19 @@ public final class LateStore implements FillStore {
    * @param factory opens it
    * @param env the environment
    * @param options the time-outs
+   * @param background whether the first attempt may outlast this call
    * @return the factory's own store if it could be opened at once
    */
-  public static FillStore open(StoreFactory factory, Environment env, StoreOptions options) {
+  public static FillStore open(
+      StoreFactory factory, Environment env, StoreOptions options, boolean background) {
     Opening<FillStore> opening =
         new Opening<>(env, () -> factory.open(env, options), FillStore::close);
-    opening.nowOrLater("each process loads by itself");
+    String meanwhile = "each process loads by itself";
+    if (background) {
+      opening.soonOrLater(meanwhile);
+    } else {
+      opening.nowOrLater(meanwhile);
+    }
     FillStore store = opening.opened();
     return store == null ? new LateStore(opening, env, false) : store;
   }
@@ -81,6 +89,10 @@ public final class LateStore implements FillStore {
   }
 
   private <T> CompletionStage<T> ask(Function<FillStore, CompletionStage<T>> operation) {
+    CompletableFuture<Boolean> first = opening.firstAttempt();
+    if (!first.isDone()) {
+      return first.thenCompose(ended -> ask(operation));
+    }
     FillStore store = opened();
     return store == null
         ? CompletableFuture.failedFuture(opening.notThere())
@@ -213,6 +225,10 @@ public final class LateStore implements FillStore {
 
   @Override
   public long silentNanos(StoreKey key) {
+    if (!opening.firstAttempt().isDone()) {
+      // The connect timeout bounds this wait.
+      return 0;
+    }
     FillStore store = opened();
     return store == null ? Long.MAX_VALUE : store.silentNanos(key);
   }

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.SpringBootVersion;
@@ -38,6 +39,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.data.redis.cache.BatchStrategies;
 import org.springframework.data.redis.cache.CacheStatisticsCollector;
 import org.springframework.data.redis.cache.RedisCache;
@@ -128,6 +130,59 @@ final class AdoptedLifecycleIT {
       eventually(closing::isDone);
     } finally {
       redis.resume();
+    }
+  }
+
+  private static void useDefaultConnectTimeout(AnnotationConfigApplicationContext context) {
+    var properties = (MapPropertySource) context.getEnvironment().getPropertySources().get("test");
+    assertThat(properties.getSource().remove("paddock.connect-timeout")).isNotNull();
+  }
+
+  @Test
+  void redisThatHangsAtTheStart_isNotAwaited_andTheFirstHerdLoadsOnce() {
+    Logger logger = Logger.getLogger("dev.paddock");
+    List<String> messages = new CopyOnWriteArrayList<>();
+    logger.setFilter(record -> messages.add(record.getMessage()));
+    redis.pause();
+    try (Instance app =
+        new Instance(
+            redis.port(),
+            AdoptedLifecycleIT::useDefaultConnectTimeout,
+            ADOPTED,
+            "spring.data.redis.timeout=1h")) {
+      redis.resume();
+
+      assertHerdLoadsOnce(Shape.PLAIN, app);
+      assertThat(Protection.problems(app.context.getBeanFactory())).isEmpty();
+      // A startup that had waited would have given up on its first attempt.
+      assertThat(messages).noneMatch(message -> message.contains("started without the store"));
+    } finally {
+      logger.setFilter(null);
+      redis.resume();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"redis, lettuce", "redis, jedis", ", lettuce", ", jedis"})
+  void shutdown_duringALoad_handsTheKeyToAnotherInstance(String cacheType, String client) {
+    String[] properties = {
+      cacheType == null ? "test.manager=own" : ADOPTED, "spring.data.redis.client-type=" + client
+    };
+    HeldQuery unfinished = new HeldQuery(() -> "old");
+    try (Instance leaving = new Instance(redis.port(), properties);
+        Instance staying = new Instance(redis.port(), properties)) {
+      var unused = Library.later(() -> leaving.library.find("1", unfinished));
+      unfinished.awaitRuns(1);
+      var waiter = Library.later(() -> staying.library.find("1", () -> "new"));
+      Instance.awaitWaiters(1, staying);
+
+      leaving.context.close();
+
+      // The lease would last a minute.
+      eventually(waiter::isDone);
+      assertThat(waiter).isCompletedWithValue("new");
+    } finally {
+      unfinished.release();
     }
   }
 

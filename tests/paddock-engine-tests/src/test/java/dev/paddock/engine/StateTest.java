@@ -18,6 +18,7 @@ import dev.paddock.Paddock;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
+import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.RequestFate;
@@ -28,6 +29,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a Paddock says of itself, and its start without a store. */
 final class StateTest {
@@ -165,6 +168,43 @@ final class StateTest {
         assertThat(cache.get("new", key -> "loaded")).isEqualTo("loaded");
         assertThat(memory.newProcess().cache("c", Codecs.string()).build().getIfPresent("new"))
             .isEqualTo("loaded");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void backgroundStore_isNotAwaitedAtTheStart_andItsFirstCommandsWaitForIt(boolean opens) {
+    CompletableFuture<Boolean> reachable = new CompletableFuture<>();
+    try (InMemoryPaddock memory = InMemoryPaddock.create()) {
+      BackgroundStoreFactory slow =
+          (environment, options) -> {
+            if (!reachable.join()) {
+              throw new StoreException("nobody listens", null, false);
+            }
+            return InMemoryPaddock.storeOn(memory.redis(), "slow").open(environment, options);
+          };
+      try (Paddock paddock =
+          Paddock.newBuilder()
+              .store(slow)
+              .startWithoutStore(true)
+              .commandTimeout(LONG)
+              .closeOnShutdown(false)
+              .build()) {
+        var put = paddock.cache("c", Codecs.string()).build().putAsync("k", "v");
+        assertThat(put).isNotDone();
+
+        reachable.complete(opens);
+
+        if (opens) {
+          assertThat(put).succeedsWithin(LONG);
+        } else {
+          assertThat(put)
+              .failsWithin(LONG)
+              .withThrowableThat()
+              .withMessageContaining("nobody listens");
+        }
+        assertThat(paddock.state().connected()).isEqualTo(opens);
       }
     }
   }

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.adopt;
 
 import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
+import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spring.boot.PaddockProperties;
@@ -63,12 +64,10 @@ public final class AdoptedStore {
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.standard = FactoryStores.isStandard(route.factory());
     this.properties = properties;
-    this.paddock =
-        builder
-            .store(
-                (environment, options) ->
-                    AdoptedForm.open(new FactoryTransport(route, false), environment, options))
-            .build();
+    BackgroundStoreFactory store =
+        (environment, options) ->
+            AdoptedForm.open(new FactoryTransport(route, false), environment, options);
+    this.paddock = builder.store(store).build();
     try {
       Stream.concat(Stream.of(""), properties.getCaches().keySet().stream())
           .forEach(

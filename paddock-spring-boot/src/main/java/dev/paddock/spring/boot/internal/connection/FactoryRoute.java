@@ -98,6 +98,14 @@ public final class FactoryRoute {
     }
   }
 
+  public boolean hasReplied() {
+    return hasReplied;
+  }
+
+  private static StoreException stopping() {
+    return new StoreException("the application is stopping", null, false);
+  }
+
   /** Runs a task of the pool. */
   private void runUnlessAbandoned(Command<?> command, Runnable send) {
     if (hasReplied) {
@@ -107,7 +115,7 @@ public final class FactoryRoute {
     connecting.add(Thread.currentThread());
     try {
       if (abandoned) {
-        command.end(null, new StoreException("the application is stopping", null, false));
+        command.end(null, stopping());
       } else {
         send.run();
       }
@@ -352,7 +360,7 @@ public final class FactoryRoute {
         hasReplied = true;
         reply.complete(value);
       } else {
-        reply.completeExceptionally(failure);
+        reply.completeExceptionally(abandoned && !hasReplied ? stopping() : failure);
       }
       if (key != null) {
         lastOnPool.remove(key, ended);

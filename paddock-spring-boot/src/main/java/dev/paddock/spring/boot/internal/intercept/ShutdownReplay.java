@@ -5,7 +5,10 @@
 package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.Paddock;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.adopt.AdoptedStore;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +18,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Replays queued evictions once more at shutdown. Doing so when beans are destroyed is too late,
- * because Spring has stopped the connection factories by then.
+ * Releases fill leases and replays queued evictions once more at shutdown. Doing so when beans are
+ * destroyed is too late, because Spring has stopped the connection factories by then.
  */
 public final class ShutdownReplay implements SmartLifecycle {
   /** How long each of the two steps may take. */
@@ -54,14 +57,25 @@ public final class ShutdownReplay implements SmartLifecycle {
         Protection.engines(beans).stream()
             .map(engine -> Workers.start(() -> flush(engine)))
             .toArray(CompletableFuture[]::new);
+    // Other instances would wait for loads that die with this one.
+    CompletableFuture<?>[] releases =
+        Protection.engines(beans).stream()
+            .flatMap(engine -> engine.caches().stream())
+            .map(cache -> Coordinator.of(cache).releaseLeases())
+            .toArray(CompletableFuture[]::new);
     // Fills and releases in the background would otherwise leave their leases behind.
     CompletableFuture<?>[] commands =
         Protection.adoptedStores(beans)
-            .map(store -> store.route().idle())
+            .map(AdoptedStore::route)
+            // Without a first reply there are no leases, and the wait would be for a hung Redis.
+            .filter(FactoryRoute::hasReplied)
+            .map(FactoryRoute::idle)
             .toArray(CompletableFuture[]::new);
     CompletableFuture<?> usual =
         CompletableFuture.allOf(
-            CompletableFuture.allOf(replays), CompletableFuture.allOf(commands));
+            CompletableFuture.allOf(replays),
+            CompletableFuture.allOf(releases),
+            CompletableFuture.allOf(commands));
     Workers.awaitQuietly(usual, LIMIT);
 
     // After an outage, the application's client may wait half a minute before it reconnects.
