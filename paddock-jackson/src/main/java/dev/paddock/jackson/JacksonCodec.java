@@ -50,11 +50,14 @@ import tools.jackson.databind.json.JsonMapper;
  *       one wrote during a rolling deployment.
  *   <li>A missing record component or constructor parameter makes the payload unreadable. To keep
  *       reading old values after adding one, declare it as an {@code Optional} or annotate it with
- *       {@code JsonProperty(isRequired = OptBoolean.FALSE)}. Properties with setters may always be
- *       missing, and explicit nulls are read as null.
+ *       {@code JsonProperty(isRequired = OptBoolean.FALSE)}. With the annotation, a missing value
+ *       is read as null, 0 or false. Properties with setters may always be missing.
+ *   <li>An explicit null is read as null, or as an empty {@code Optional}. For a primitive, it
+ *       makes the payload unreadable.
  *   <li>Numbers, text, booleans and enum constants are not coerced into each other.
  *   <li>Offsets and zones of {@code java.time} values are preserved.
- *   <li>An object without properties cannot be encoded.
+ *   <li>An object in which Jackson finds no properties, such as one with only private fields,
+ *       cannot be encoded. A record without components is stored as an empty JSON object.
  *   <li>A field with a getter is restored even if it is final and has no setter.
  * </ul>
  *

@@ -15,10 +15,12 @@ import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
 import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
+import com.fasterxml.jackson.databind.cfg.PackageVersion;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
@@ -59,6 +61,7 @@ final class StrictMapper {
         // While a deployment rolls, the newer version writes properties that the older one reads.
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+        .addModule(new SimpleModule("paddock").setDeserializerModifier(new MissingPrimitives()))
         // No text where a number should be, no 1.5 read as 1, no 7 read as the eighth constant.
         .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
@@ -85,10 +88,13 @@ final class StrictMapper {
   private static final class MissingIsRefused extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;
 
+    /** The attribute is new in Jackson 2.19. */
+    private static final boolean HAS_IS_REQUIRED = PackageVersion.VERSION.getMinorVersion() >= 19;
+
     @Override
     public @Nullable Boolean hasRequiredMarker(AnnotatedMember member) {
       JsonProperty property = member.getAnnotation(JsonProperty.class);
-      if (property != null && property.isRequired() != OptBoolean.DEFAULT) {
+      if (property != null && HAS_IS_REQUIRED && property.isRequired() != OptBoolean.DEFAULT) {
         return property.isRequired().asBoolean();
       }
       if (member instanceof AnnotatedParameter parameter && !mayBeMissing(parameter, property)) {

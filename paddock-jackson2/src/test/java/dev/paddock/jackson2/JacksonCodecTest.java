@@ -442,6 +442,25 @@ final class JacksonCodecTest {
         .isEqualTo(new UserV2Tolerant("Ann", null));
   }
 
+  record UserV2TolerantPrimitive(
+      String name, @JsonProperty(isRequired = OptBoolean.FALSE) int age) {}
+
+  @Test
+  void rollingUpgrade_newVersionReadsOld_withAPrimitiveDeclaredNotRequired() {
+    byte[] written = jackson.of(UserV1.class).encode(new UserV1("Ann"));
+
+    assertThat(jackson.of(UserV2TolerantPrimitive.class).decode(written))
+        .isEqualTo(new UserV2TolerantPrimitive("Ann", 0));
+  }
+
+  @Test
+  void explicitNull_forAPrimitiveDeclaredNotRequired_isRefused() {
+    byte[] written = "{\"name\":\"Ann\",\"age\":null}".getBytes(UTF_8);
+
+    assertThatExceptionOfType(CodecException.class)
+        .isThrownBy(() -> jackson.of(UserV2TolerantPrimitive.class).decode(written));
+  }
+
   @Test
   void rollingUpgrade_newVersionWithAMandatoryComponent_refusesOld() {
     byte[] written = jackson.of(UserV1.class).encode(new UserV1("Ann"));
@@ -453,6 +472,28 @@ final class JacksonCodecTest {
   }
 
   // --- annotations that leave properties out must not make a type unreadable
+
+  @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+  record SparsePrimitives(boolean z, byte b, short s, char c, int i, long l, float f, double d) {}
+
+  record WithIgnoredPrimitive(String a, @JsonIgnore int b) {}
+
+  @Test
+  void primitives_leftOutAsDefaults_areReadBack() {
+    Codec<SparsePrimitives> codec = jackson.of(SparsePrimitives.class);
+    SparsePrimitives zeros = new SparsePrimitives(false, (byte) 0, (short) 0, '\0', 0, 0, 0, 0);
+
+    assertThat(codec.decode(codec.encode(zeros))).isEqualTo(zeros);
+    assertThat(codec.decode("{}".getBytes(UTF_8))).isEqualTo(zeros);
+  }
+
+  @Test
+  void primitive_ignored_isReadAsZero() {
+    Codec<WithIgnoredPrimitive> codec = jackson.of(WithIgnoredPrimitive.class);
+
+    assertThat(codec.decode(codec.encode(new WithIgnoredPrimitive("a", 7))))
+        .isEqualTo(new WithIgnoredPrimitive("a", 0));
+  }
 
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Sparse(@Nullable String a, @Nullable String b) {}

@@ -1,0 +1,50 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.jackson;
+
+import java.lang.reflect.Array;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+
+/**
+ * Reads a primitive that is allowed to be missing as 0 or false. Jackson treats it as an explicit
+ * null, which the strict mapper rejects.
+ */
+final class MissingPrimitives extends ValueDeserializerModifier {
+  private static final long serialVersionUID = 1;
+
+  @Override
+  public ValueDeserializer<?> modifyDeserializer(
+      DeserializationConfig config,
+      BeanDescription.Supplier type,
+      ValueDeserializer<?> deserializer) {
+    return type.getBeanClass().isPrimitive()
+        ? new ZeroIfMissing(deserializer, type.getBeanClass())
+        : deserializer;
+  }
+
+  private static final class ZeroIfMissing extends DelegatingDeserializer {
+    private final Class<?> primitive;
+
+    ZeroIfMissing(ValueDeserializer<?> delegate, Class<?> primitive) {
+      super(delegate);
+      this.primitive = primitive;
+    }
+
+    @Override
+    protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
+      return new ZeroIfMissing(delegate, primitive);
+    }
+
+    @Override
+    public Object getAbsentValue(DeserializationContext context) {
+      return Array.get(Array.newInstance(primitive, 1), 0);
+    }
+  }
+}
