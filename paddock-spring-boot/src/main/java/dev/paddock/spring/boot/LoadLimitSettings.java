@@ -19,7 +19,7 @@ public final class LoadLimitSettings {
   /** Creates settings with all defaults. */
   public LoadLimitSettings() {}
 
-  /** Returns {@code permits}, or null if it is not set. */
+  /** {@code permits}: Concurrent loads across all instances: 1 to 1000000, required. */
   public @Nullable Integer getPermits() {
     return permits;
   }
@@ -29,7 +29,10 @@ public final class LoadLimitSettings {
     this.permits = permits;
   }
 
-  /** Returns {@code lease-time}, or null if it is not set. */
+  /**
+   * {@code lease-time}: When the permits of a dead instance expire: 100 ms to 1 minute, 3s by
+   * default.
+   */
   public @Nullable Duration getLeaseTime() {
     return leaseTime;
   }

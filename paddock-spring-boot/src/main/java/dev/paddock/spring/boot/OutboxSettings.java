@@ -42,7 +42,7 @@ public final class OutboxSettings {
   /** Creates settings with all defaults. */
   public OutboxSettings() {}
 
-  /** Returns {@code enabled}. */
+  /** {@code enabled}: Record evictions in the database transaction: false by default. */
   public boolean isEnabled() {
     return enabled;
   }
@@ -52,7 +52,7 @@ public final class OutboxSettings {
     this.enabled = enabled;
   }
 
-  /** Returns {@code data-source}, or null if it is not set. */
+  /** {@code data-source}: DataSource bean name: the only or primary one by default. */
   public @Nullable String getDataSource() {
     return dataSource;
   }
@@ -62,7 +62,10 @@ public final class OutboxSettings {
     this.dataSource = dataSource;
   }
 
-  /** Returns {@code other-data-sources}. */
+  /**
+   * {@code other-data-sources}: Further DataSource beans whose transactions get rows: none by
+   * default.
+   */
   public List<String> getOtherDataSources() {
     return otherDataSources;
   }
@@ -72,7 +75,10 @@ public final class OutboxSettings {
     this.otherDataSources = List.copyOf(otherDataSources);
   }
 
-  /** Returns {@code schemas}. */
+  /**
+   * {@code schemas}: Further schemas, or MySQL databases, whose tables are relayed from startup:
+   * none by default.
+   */
   public List<String> getSchemas() {
     return schemas;
   }
@@ -82,7 +88,9 @@ public final class OutboxSettings {
     this.schemas = List.copyOf(schemas);
   }
 
-  /** Returns {@code name}, or null if it is not set. */
+  /**
+   * {@code name}: Separates applications that share the table: spring.application.name by default.
+   */
   public @Nullable String getName() {
     return name;
   }
@@ -92,7 +100,7 @@ public final class OutboxSettings {
     this.name = name;
   }
 
-  /** Returns {@code table}, or null if it is not set. */
+  /** {@code table}: Table name: paddock_outbox by default. */
   public @Nullable String getTable() {
     return table;
   }
@@ -102,7 +110,7 @@ public final class OutboxSettings {
     this.table = table;
   }
 
-  /** Returns {@code retention}, or null if it is not set. */
+  /** {@code retention}: How long delivered rows stay: 10m by default. */
   public @Nullable Duration getRetention() {
     return retention;
   }
@@ -112,7 +120,7 @@ public final class OutboxSettings {
     this.retention = retention;
   }
 
-  /** Returns {@code poll-interval}, or null if it is not set. */
+  /** {@code poll-interval}: Time between relay polls: 500ms by default. */
   public @Nullable Duration getPollInterval() {
     return pollInterval;
   }

@@ -19,8 +19,12 @@ import org.springframework.util.unit.DataSize;
  *
  * <p>{@code paddock.defaults.*} applies to all caches, and {@code paddock.caches.<name>.*}
  * overrides it for one. {@link dev.paddock.CacheBuilder}, {@link dev.paddock.Paddock.Builder} and
- * {@link dev.paddock.LeaseOptions} explain the options, but some defaults differ in Spring; each
- * property's description gives its own. An unknown property or an invalid value fails startup.
+ * {@link dev.paddock.LeaseOptions} explain the options, but some defaults differ in Spring. An
+ * unknown property or an invalid value fails startup.
+ *
+ * <p>Each getter describes its property, with the range and the default. The properties of caches
+ * are in {@link CacheSettings}, and those of locks in {@link LeaseSettings}. A nullable getter
+ * returns null if its property is not set, and the default then applies.
  *
  * <p>This class is not thread-safe. It is bound once, at startup.
  */
@@ -70,7 +74,7 @@ public final class PaddockProperties {
   /** Creates properties with all defaults. */
   public PaddockProperties() {}
 
-  /** Returns {@code enabled}. */
+  /** {@code enabled}: Enable Paddock: true by default. */
   public boolean isEnabled() {
     return enabled;
   }
@@ -80,7 +84,7 @@ public final class PaddockProperties {
     this.enabled = enabled;
   }
 
-  /** Returns {@code connect-timeout}, or null if it is not set. */
+  /** {@code connect-timeout}: Time limit for connecting: 1 ms to 1 day, 10s by default. */
   public @Nullable Duration getConnectTimeout() {
     return connectTimeout;
   }
@@ -90,7 +94,10 @@ public final class PaddockProperties {
     this.connectTimeout = connectTimeout;
   }
 
-  /** Returns {@code command-timeout}, or null if it is not set. */
+  /**
+   * {@code command-timeout}: How long a command waits without progress from Redis: 1 ms to 1 day,
+   * 1s by default.
+   */
   public @Nullable Duration getCommandTimeout() {
     return commandTimeout;
   }
@@ -100,7 +107,7 @@ public final class PaddockProperties {
     this.commandTimeout = commandTimeout;
   }
 
-  /** Returns {@code require-redis}. */
+  /** {@code require-redis}: Fail at startup if Redis is unreachable: false by default. */
   public boolean isRequireRedis() {
     return requireRedis;
   }
@@ -110,7 +117,10 @@ public final class PaddockProperties {
     this.requireRedis = requireRedis;
   }
 
-  /** Returns {@code max-concurrent-loads}, or null if it is not set. */
+  /**
+   * {@code max-concurrent-loads}: Concurrent loads per process, over all caches: 1 or more, no
+   * limit by default.
+   */
   public @Nullable Integer getMaxConcurrentLoads() {
     return maxConcurrentLoads;
   }
@@ -120,7 +130,10 @@ public final class PaddockProperties {
     this.maxConcurrentLoads = maxConcurrentLoads;
   }
 
-  /** Returns {@code max-queued-loads}, or null if it is not set. */
+  /**
+   * {@code max-queued-loads}: Maximum number of loads queued for a permit, over all caches: 0 or
+   * more, 10000 by default.
+   */
   public @Nullable Integer getMaxQueuedLoads() {
     return maxQueuedLoads;
   }
@@ -130,7 +143,10 @@ public final class PaddockProperties {
     this.maxQueuedLoads = maxQueuedLoads;
   }
 
-  /** Returns {@code protect-all}. */
+  /**
+   * {@code protect-all}: Protect Cacheable methods from stampedes even without sync = true: true by
+   * default.
+   */
   public boolean isProtectAll() {
     return protectAll;
   }
@@ -140,7 +156,10 @@ public final class PaddockProperties {
     this.protectAll = protectAll;
   }
 
-  /** Returns {@code json}. */
+  /**
+   * {@code json}: Which JSON library encodes values: auto (Jackson 3 on Spring Boot 4, Jackson 2 on
+   * Spring Boot 3), jackson3 or jackson2, auto by default.
+   */
   public Json getJson() {
     return json;
   }
@@ -203,7 +222,10 @@ public final class PaddockProperties {
     /** Creates settings with all defaults. */
     public NamedCacheSettings() {}
 
-    /** Returns the names of the value types that no method declares. */
+    /**
+     * {@code types}: Value types that no method declares, such as com.example.Post: none by
+     * default.
+     */
     public List<String> getTypes() {
       return types;
     }
@@ -237,7 +259,7 @@ public final class PaddockProperties {
     /** Creates settings with all defaults. */
     public LeaseSettings() {}
 
-    /** Returns {@code holder}, or null if it is not set. */
+    /** {@code holder}: Label of this process in lease inspections: host:pid by default. */
     public @Nullable String getHolder() {
       return holder;
     }
@@ -247,7 +269,10 @@ public final class PaddockProperties {
       this.holder = holder;
     }
 
-    /** Returns {@code token-epoch}. */
+    /**
+     * {@code token-epoch}: Epoch of fencing tokens, increased when changing the lease store: 0 to
+     * 127, 0 by default.
+     */
     public int getTokenEpoch() {
       return tokenEpoch;
     }
@@ -257,7 +282,7 @@ public final class PaddockProperties {
       this.tokenEpoch = tokenEpoch;
     }
 
-    /** Returns {@code uri}, or null if it is not set. */
+    /** {@code uri}: Lock store, such as etcd://host:2379: the application's Redis by default. */
     public @Nullable String getUri() {
       return uri;
     }
@@ -267,7 +292,7 @@ public final class PaddockProperties {
       this.uri = uri;
     }
 
-    /** Returns {@code lease-time}. */
+    /** {@code lease-time}: Lock duration without renewal: 1 ms to 1 day, 30s by default. */
     public Duration getLeaseTime() {
       return leaseTime;
     }
@@ -277,7 +302,10 @@ public final class PaddockProperties {
       this.leaseTime = leaseTime;
     }
 
-    /** Returns {@code renew-for}. */
+    /**
+     * {@code renew-for}: Longest time that a method's lock is renewed: 1 ms to 1 day, 1h by
+     * default.
+     */
     public Duration getRenewFor() {
       return renewFor;
     }
@@ -287,7 +315,10 @@ public final class PaddockProperties {
       this.renewFor = renewFor;
     }
 
-    /** Returns {@code name-prefix}. */
+    /**
+     * {@code name-prefix}: Prefix of the lock names of methods annotated with Leased: empty by
+     * default.
+     */
     public String getNamePrefix() {
       return namePrefix;
     }
@@ -300,7 +331,11 @@ public final class PaddockProperties {
 
   /**
    * The cache settings that are available under both {@code paddock.defaults} and {@code
-   * paddock.caches.<name>}.
+   * paddock.caches.<name>}. A getter returns null if its property is not set.
+   *
+   * <p>An adopted cache takes {@code time-to-live}, {@code jitter}, {@code early-refresh} and
+   * {@code early-refresh-at} only from {@code paddock.caches.<name>}. It ignores the settings that
+   * need Paddock's own cache manager, such as {@code serve-stale-for} and the near cache.
    */
   public static sealed class CacheSettings permits NamedCacheSettings {
     /** Enable the cache: true by default. */
@@ -454,7 +489,7 @@ public final class PaddockProperties {
     /** Creates settings with all defaults. */
     public CacheSettings() {}
 
-    /** Returns {@code enabled}, or null if it is not set. */
+    /** {@code enabled}: Enable the cache: true by default. */
     public @Nullable Boolean getEnabled() {
       return enabled;
     }
@@ -464,7 +499,10 @@ public final class PaddockProperties {
       this.enabled = enabled;
     }
 
-    /** Returns {@code time-to-live}, or null if it is not set. */
+    /**
+     * {@code time-to-live}: How long a value is fresh: 1 ms to 10 years, Spring's TTL or 5m by
+     * default.
+     */
     public @Nullable Duration getTimeToLive() {
       return timeToLive;
     }
@@ -474,7 +512,7 @@ public final class PaddockProperties {
       this.timeToLive = timeToLive;
     }
 
-    /** Returns {@code serve-stale-for}, or null if it is not set. */
+    /** {@code serve-stale-for}: Stale-while-revalidate window: 0 to 10 years, 0 by default. */
     public @Nullable Duration getServeStaleFor() {
       return serveStaleFor;
     }
@@ -484,7 +522,10 @@ public final class PaddockProperties {
       this.serveStaleFor = serveStaleFor;
     }
 
-    /** Returns {@code fail-safe-for}, or null if it is not set. */
+    /**
+     * {@code fail-safe-for}: How long after its TTL a value is still served if its load fails or
+     * times out: 0 to 10 years, 0 by default.
+     */
     public @Nullable Duration getFailSafeFor() {
       return failSafeFor;
     }
@@ -494,7 +535,7 @@ public final class PaddockProperties {
       this.failSafeFor = failSafeFor;
     }
 
-    /** Returns {@code always-fresh}, or null if it is not set. */
+    /** {@code always-fresh}: Never serve stale values: false by default. */
     public @Nullable Boolean getAlwaysFresh() {
       return alwaysFresh;
     }
@@ -504,7 +545,10 @@ public final class PaddockProperties {
       this.alwaysFresh = alwaysFresh;
     }
 
-    /** Returns {@code jitter}, or null if it is not set. */
+    /**
+     * {@code jitter}: Largest fraction by which a TTL is randomly shortened: 0 to 0.5, 0.1 by
+     * default (0 with Spring's TTL).
+     */
     public @Nullable Double getJitter() {
       return jitter;
     }
@@ -514,7 +558,9 @@ public final class PaddockProperties {
       this.jitter = jitter;
     }
 
-    /** Returns {@code early-refresh}, or null if it is not set. */
+    /**
+     * {@code early-refresh}: Beta of probabilistic early refresh: 0 (never) to 10, 0 by default.
+     */
     public @Nullable Double getEarlyRefresh() {
       return earlyRefresh;
     }
@@ -524,7 +570,10 @@ public final class PaddockProperties {
       this.earlyRefresh = earlyRefresh;
     }
 
-    /** Returns {@code early-refresh-at}, or null if it is not set. */
+    /**
+     * {@code early-refresh-at}: Fraction of the TTL after which a hit refreshes: above 0 to 1, 1
+     * (not early) by default.
+     */
     public @Nullable Double getEarlyRefreshAt() {
       return earlyRefreshAt;
     }
@@ -534,7 +583,10 @@ public final class PaddockProperties {
       this.earlyRefreshAt = earlyRefreshAt;
     }
 
-    /** Returns {@code negative-time-to-live}, or null if it is not set. */
+    /**
+     * {@code negative-time-to-live}: TTL of null results: 0 to 10 years, the shorter of 30s and the
+     * TTL by default.
+     */
     public @Nullable Duration getNegativeTimeToLive() {
       return negativeTimeToLive;
     }
@@ -544,7 +596,10 @@ public final class PaddockProperties {
       this.negativeTimeToLive = negativeTimeToLive;
     }
 
-    /** Returns {@code max-wait}, or null if it is not set. */
+    /**
+     * {@code max-wait}: How long a caller waits for another caller's load: 0 to 1 day,
+     * max-load-time by default.
+     */
     public @Nullable Duration getMaxWait() {
       return maxWait;
     }
@@ -554,15 +609,22 @@ public final class PaddockProperties {
       this.maxWait = maxWait;
     }
 
-    /** Returns {@code otherwise}, or null if it is not set. */
+    /**
+     * {@code adaptive-waiting}: Whether waiters may load beside a load that is overdue or of no use
+     * to them, true by default. Set it to false for strictly one load at a time.
+     */
     public @Nullable Boolean getAdaptiveWaiting() {
       return adaptiveWaiting;
     }
 
+    /** Sets {@code adaptive-waiting}. */
     public void setAdaptiveWaiting(@Nullable Boolean adaptiveWaiting) {
       this.adaptiveWaiting = adaptiveWaiting;
     }
 
+    /**
+     * {@code otherwise}: What a caller gets after max-wait: fail or load-degraded, fail by default.
+     */
     public @Nullable Otherwise getOtherwise() {
       return otherwise;
     }
@@ -572,7 +634,10 @@ public final class PaddockProperties {
       this.otherwise = otherwise;
     }
 
-    /** Returns {@code lease-time}, or null if it is not set. */
+    /**
+     * {@code lease-time}: Duration of the lease that lets one process load a key: 1 ms to 1 day,
+     * adaptive by default.
+     */
     public @Nullable Duration getLeaseTime() {
       return leaseTime;
     }
@@ -582,7 +647,7 @@ public final class PaddockProperties {
       this.leaseTime = leaseTime;
     }
 
-    /** Returns {@code lease-floor}, or null if it is not set. */
+    /** {@code lease-floor}: Minimum duration of a fill lease: 1 ms to 1 day, 1s by default. */
     public @Nullable Duration getLeaseFloor() {
       return leaseFloor;
     }
@@ -592,7 +657,7 @@ public final class PaddockProperties {
       this.leaseFloor = leaseFloor;
     }
 
-    /** Returns {@code lease-cap}, or null if it is not set. */
+    /** {@code lease-cap}: Maximum duration of a fill lease: 1 ms to 1 day, 5m by default. */
     public @Nullable Duration getLeaseCap() {
       return leaseCap;
     }
@@ -602,7 +667,7 @@ public final class PaddockProperties {
       this.leaseCap = leaseCap;
     }
 
-    /** Returns {@code renewal}, or null if it is not set. */
+    /** {@code renewal}: Renew the lease during a load: true by default. */
     public @Nullable Boolean getRenewal() {
       return renewal;
     }
@@ -612,7 +677,7 @@ public final class PaddockProperties {
       this.renewal = renewal;
     }
 
-    /** Returns {@code max-load-time}, or null if it is not set. */
+    /** {@code max-load-time}: When a load is abandoned: 1 ms to 1 day, 30s by default. */
     public @Nullable Duration getMaxLoadTime() {
       return maxLoadTime;
     }
@@ -622,7 +687,10 @@ public final class PaddockProperties {
       this.maxLoadTime = maxLoadTime;
     }
 
-    /** Returns {@code soft-load-timeout}, or null if it is not set. */
+    /**
+     * {@code soft-load-timeout}: How long a caller with a stale value waits for a fresh one, with
+     * loads running on another thread: 1 ms to 1 day, none by default.
+     */
     public @Nullable Duration getSoftLoadTimeout() {
       return softLoadTimeout;
     }
@@ -632,7 +700,10 @@ public final class PaddockProperties {
       this.softLoadTimeout = softLoadTimeout;
     }
 
-    /** Returns {@code hard-load-timeout}, or null if it is not set. */
+    /**
+     * {@code hard-load-timeout}: How long a caller waits for its own load, which then runs on
+     * another thread: 1 ms to 1 day, none by default.
+     */
     public @Nullable Duration getHardLoadTimeout() {
       return hardLoadTimeout;
     }
@@ -642,7 +713,10 @@ public final class PaddockProperties {
       this.hardLoadTimeout = hardLoadTimeout;
     }
 
-    /** Returns {@code cool-down}, or null if it is not set. */
+    /**
+     * {@code cool-down}: How long after a failed load no process retries the key: 0 to 1 day, 0 by
+     * default.
+     */
     public @Nullable Duration getCoolDown() {
       return coolDown;
     }
@@ -652,7 +726,10 @@ public final class PaddockProperties {
       this.coolDown = coolDown;
     }
 
-    /** Returns {@code hold-off}, or null if it is not set. */
+    /**
+     * {@code hold-off}: Time after an eviction in which loads are not stored: 0 to 1 day, 0 by
+     * default.
+     */
     public @Nullable Duration getHoldOff() {
       return holdOff;
     }
@@ -662,7 +739,10 @@ public final class PaddockProperties {
       this.holdOff = holdOff;
     }
 
-    /** Returns {@code outage-time-to-live}, or null if it is not set. */
+    /**
+     * {@code outage-time-to-live}: How long a process keeps values that it loads during a Redis
+     * outage: 0 to 1 day, 5s by default.
+     */
     public @Nullable Duration getOutageTimeToLive() {
       return outageTimeToLive;
     }
@@ -672,7 +752,9 @@ public final class PaddockProperties {
       this.outageTimeToLive = outageTimeToLive;
     }
 
-    /** Returns {@code max-concurrent-loads}, or null if it is not set. */
+    /**
+     * {@code max-concurrent-loads}: Concurrent loads per process: 1 or more, no limit by default.
+     */
     public @Nullable Integer getMaxConcurrentLoads() {
       return maxConcurrentLoads;
     }
@@ -682,7 +764,10 @@ public final class PaddockProperties {
       this.maxConcurrentLoads = maxConcurrentLoads;
     }
 
-    /** Returns {@code max-queued-loads}, or null if it is not set. */
+    /**
+     * {@code max-queued-loads}: Maximum number of loads queued for a permit: 0 or more, 1000 by
+     * default.
+     */
     public @Nullable Integer getMaxQueuedLoads() {
       return maxQueuedLoads;
     }
@@ -692,7 +777,10 @@ public final class PaddockProperties {
       this.maxQueuedLoads = maxQueuedLoads;
     }
 
-    /** Returns {@code key-prefix}, or null if it is not set. */
+    /**
+     * {@code key-prefix}: Redis key prefix: 0 to 200 characters, Spring's prefix or empty by
+     * default.
+     */
     public @Nullable String getKeyPrefix() {
       return keyPrefix;
     }
@@ -702,7 +790,9 @@ public final class PaddockProperties {
       this.keyPrefix = keyPrefix;
     }
 
-    /** Returns {@code compress-above}, or null if it is not set. */
+    /**
+     * {@code compress-above}: Size above which values are compressed: 0 to 2 GB, never by default.
+     */
     public @Nullable DataSize getCompressAbove() {
       return compressAbove;
     }
@@ -712,7 +802,10 @@ public final class PaddockProperties {
       this.compressAbove = compressAbove;
     }
 
-    /** Returns {@code max-value-size}, or null if it is not set. */
+    /**
+     * {@code max-value-size}: Maximum size of a stored value, before compression: 0 to 2 GB, 16MB
+     * by default.
+     */
     public @Nullable DataSize getMaxValueSize() {
       return maxValueSize;
     }
@@ -722,7 +815,10 @@ public final class PaddockProperties {
       this.maxValueSize = maxValueSize;
     }
 
-    /** Returns {@code schema-version}, or null if it is not set. */
+    /**
+     * {@code schema-version}: Values stored with another version are misses: 0 to 999999999, 0 by
+     * default.
+     */
     public @Nullable Integer getSchemaVersion() {
       return schemaVersion;
     }
@@ -732,7 +828,10 @@ public final class PaddockProperties {
       this.schemaVersion = schemaVersion;
     }
 
-    /** Returns {@code transaction-aware}, or null if it is not set. */
+    /**
+     * {@code transaction-aware}: Defer evictions to the commit and store only committed data: true
+     * by default.
+     */
     public @Nullable Boolean getTransactionAware() {
       return transactionAware;
     }
@@ -742,7 +841,10 @@ public final class PaddockProperties {
       this.transactionAware = transactionAware;
     }
 
-    /** Returns {@code adopt}, or null if it is not set. */
+    /**
+     * {@code adopt}: Protect the caches of the application's RedisCacheManager from stampedes: true
+     * by default.
+     */
     public @Nullable Boolean getAdopt() {
       return adopt;
     }
@@ -752,7 +854,10 @@ public final class PaddockProperties {
       this.adopt = adopt;
     }
 
-    /** Returns {@code coordinate}, or null if it is not set. */
+    /**
+     * {@code coordinate}: Protect a shared cache that has no RedisCache behind it, such as a
+     * home-made one or Redisson's: false by default.
+     */
     public @Nullable Boolean getCoordinate() {
       return coordinate;
     }
@@ -762,7 +867,10 @@ public final class PaddockProperties {
       this.coordinate = coordinate;
     }
 
-    /** Returns {@code background-refresh}, or null if it is not set. */
+    /**
+     * {@code background-refresh}: Refresh on a background thread instead of a caller's: false by
+     * default.
+     */
     public @Nullable Boolean getBackgroundRefresh() {
       return backgroundRefresh;
     }
@@ -772,7 +880,10 @@ public final class PaddockProperties {
       this.backgroundRefresh = backgroundRefresh;
     }
 
-    /** Returns {@code near-max-entries}, or null if it is not set. */
+    /**
+     * {@code near-max-entries}: Maximum number of entries in the near (L1) cache: 1 or more, none
+     * by default.
+     */
     public @Nullable Long getNearMaxEntries() {
       return nearMaxEntries;
     }
@@ -782,7 +893,7 @@ public final class PaddockProperties {
       this.nearMaxEntries = nearMaxEntries;
     }
 
-    /** Returns {@code near-time-to-live}, or null if it is not set. */
+    /** {@code near-time-to-live}: Near cache TTL: 1 ms to 1 day, 5s by default. */
     public @Nullable Duration getNearTimeToLive() {
       return nearTimeToLive;
     }
@@ -792,7 +903,10 @@ public final class PaddockProperties {
       this.nearTimeToLive = nearTimeToLive;
     }
 
-    /** Returns {@code tag-lag}, or null if it is not set. */
+    /**
+     * {@code tag-lag}: How long other processes may take to see a clear or a tag invalidation: 0 to
+     * 1 hour, 1s by default.
+     */
     public @Nullable Duration getTagLag() {
       return tagLag;
     }
@@ -802,7 +916,9 @@ public final class PaddockProperties {
       this.tagLag = tagLag;
     }
 
-    /** Returns {@code tag-skew}, or null if it is not set. */
+    /**
+     * {@code tag-skew}: Allowed clock skew between Redis servers: 0 to 1 hour, 100ms by default.
+     */
     public @Nullable Duration getTagSkew() {
       return tagSkew;
     }
@@ -812,7 +928,10 @@ public final class PaddockProperties {
       this.tagSkew = tagSkew;
     }
 
-    /** Returns {@code load-limit}, or null if it is not set. */
+    /**
+     * {@code load-limit}: Name of the entry in paddock.load-limits that limits loads: empty (none)
+     * by default.
+     */
     public @Nullable String getLoadLimit() {
       return loadLimit;
     }
@@ -822,7 +941,10 @@ public final class PaddockProperties {
       this.loadLimit = loadLimit;
     }
 
-    /** Returns {@code max-queued-invalidations}, or null if it is not set. */
+    /**
+     * {@code max-queued-invalidations}: Maximum number of failed invalidations queued for replay: 1
+     * or more, 10000 by default.
+     */
     public @Nullable Integer getMaxQueuedInvalidations() {
       return maxQueuedInvalidations;
     }
@@ -832,7 +954,10 @@ public final class PaddockProperties {
       this.maxQueuedInvalidations = maxQueuedInvalidations;
     }
 
-    /** Returns {@code return-when-queued}, or null if it is not set. */
+    /**
+     * {@code return-when-queued}: Return normally from a failed write once its invalidation is
+     * queued for replay: false by default.
+     */
     public @Nullable Boolean getReturnWhenQueued() {
       return returnWhenQueued;
     }

@@ -16,8 +16,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** Keeps the page of properties, and what an IDE offers, in line with the classes. */
@@ -51,6 +55,28 @@ final class PropertiesPageTest {
         assertThat(String.valueOf(property.get("description"))).as(name).contains("by default");
       }
     }
+  }
+
+  /** Spring's metadata takes the comment of the private field, which the Javadoc leaves out. */
+  @ParameterizedTest
+  @ValueSource(strings = {"PaddockProperties", "OutboxSettings", "LoadLimitSettings"})
+  void javadoc_ofEachGetter_repeatsTheDescriptionOfItsField(String type) throws IOException {
+    Path folder = root().resolve("paddock-spring-boot/src/main/java/dev/paddock/spring/boot");
+    String source =
+        Files.readString(folder.resolve(type + ".java")).replaceAll("\\s+(\\*\\s+)*", " ");
+    List<String> expected =
+        Pattern.compile("/\\*\\* ([^*]+) \\*/ private (?!final)[^=;]* (\\w+)(?: =|;)")
+            .matcher(source)
+            .results()
+            .map(
+                field ->
+                    "/** {@code %s}: %s */ public"
+                        .formatted(
+                            field.group(2).replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT),
+                            field.group(1)))
+            .toList();
+
+    assertThat(expected).isNotEmpty().filteredOn(comment -> !source.contains(comment)).isEmpty();
   }
 
   @SuppressWarnings("unchecked") // as JSON is
