@@ -105,9 +105,9 @@ public final class Problems {
               "Each process loads keys independently. Check that Redis is reachable and that the ACL"
                   + " allows the cache's keys.";
           case WRITES_REJECTED ->
-              "Paddock cannot store values or coordinate loads. Check that Redis is a reachable"
-                  + " primary with free memory and enough replicas for min-replicas-to-write. Allow"
-                  + " scripts and the pdk:* keys in the ACL.";
+              "Paddock cannot coordinate loads, and values may not be stored. Check that Redis is a"
+                  + " reachable primary with free memory and enough replicas for"
+                  + " min-replicas-to-write. Allow scripts and the pdk:* keys in the ACL.";
           case STORE_FULL ->
               "New values are not cached. Raise maxmemory or set an eviction policy.";
           case TAGS_UNAVAILABLE ->
