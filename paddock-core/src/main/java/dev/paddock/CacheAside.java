@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * go on sharing the values. A {@link Cache}, in contrast, stores values in Paddock's own format.
  *
  * <p>Create an instance with {@link Paddock#cacheAside}, or in Spring with the {@code
- * CacheAsideFactory} bean. Instances are thread-safe, and their methods block.
+ * CacheAsideFactory} bean. Instances are thread-safe, and their methods block. A null argument
+ * causes a {@link NullPointerException}.
  *
  * <p>Only Paddock and test doubles should implement this interface.
  *
@@ -70,6 +71,9 @@ public interface CacheAside<K, V> {
    * <p>If Redis fails, this method throws, and Paddock removes the old value once Redis is back.
    *
    * @param timeToLive at least 1 ms
+   * @throws NullPointerException if an argument is null. Null values are never stored; use {@link
+   *     #delete} instead
+   * @throws IllegalArgumentException if the TTL is below 1 ms
    */
   void put(K key, V value, Duration timeToLive);
 

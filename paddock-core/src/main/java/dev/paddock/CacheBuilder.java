@@ -316,6 +316,12 @@ public final class CacheBuilder<K, V> {
    * #otherwise} specifies. To limit the wait for a caller's own loader, use {@link
    * #hardLoadTimeout}.
    *
+   * <p>If the loading process crashes, another takes over only when the {@linkplain #leaseTime fill
+   * lease} has expired. By default, that lease lasts 10 seconds for a cache's first loads, which is
+   * longer than the default wait, so callers can get a {@link FillTimeoutException}. To wait
+   * through a crash, set {@code maxWait} above the lease duration plus the time of one load, or set
+   * a shorter {@link #leaseTime}.
+   *
    * @param duration 0 (no waiting) to 1 day; 5 seconds by default
    * @throws IllegalArgumentException if it is out of range
    * @throws IllegalStateException if it was set before
@@ -355,6 +361,11 @@ public final class CacheBuilder<K, V> {
    * <p>By default the duration is adaptive: twice the 99th percentile of the load times of about
    * the last ten minutes, or 10 seconds until 20 loads have been measured. Both are clamped between
    * {@link #leaseFloor} and {@link #leaseCap}.
+   *
+   * <p>After a crash, callers can get a {@link FillTimeoutException} if the lease outlasts their
+   * {@link #maxWait}, as the initial 10 seconds outlast the default 5. To avoid that, keep the
+   * lease duration plus the time of one load below {@code maxWait}: for example, set 2 seconds for
+   * loads of up to 2 seconds.
    *
    * @param duration 1 ms to 1 day; {@link #build()} also checks that it is between {@link
    *     #leaseFloor} and {@link #leaseCap}

@@ -74,7 +74,8 @@ public final class LeaseLock implements AutoCloseable {
    * accepts the URI.
    *
    * @param uri for example {@code redis://host:6379}, or a {@code redlock://}, {@code etcd://} or
-   *     {@code zookeeper://} URI
+   *     {@code zookeeper://} URI. Without a scheme, {@code host:6379} means {@code
+   *     redis://host:6379}, and the port is required
    * @throws IllegalArgumentException if the URI is malformed, or unless exactly one module on the
    *     class path accepts it
    * @throws StoreException if the store is unreachable, rejects the credentials or is unsuitable

@@ -68,11 +68,19 @@ public final class LeaseOptions {
 
   /**
    * Sets how long the lease lasts unless it is renewed or extended. Acquiring fails if the store
-   * does not support this duration; {@link #portableLeaseTime} avoids that.
+   * does not support this duration; {@link #portableLeaseTime} avoids that. The stores support:
    *
-   * @param duration 1 ms to 1 day; 30 seconds by default
+   * <ul>
+   *   <li>Redis: 10 ms to 1 day.
+   *   <li>Redlock: 10 ms to its {@code longestLease}, which is 1 minute by default.
+   *   <li>etcd: 1 second to 1 day.
+   *   <li>ZooKeeper: 100 ms to half the session timeout, which makes 15 seconds by default.
+   * </ul>
+   *
+   * @param duration within the store's limits; 30 seconds by default
    * @return a copy
-   * @throws IllegalArgumentException if it is out of range
+   * @throws IllegalArgumentException if it is not between 1 ms and 1 day. The store's limits are
+   *     checked when the lease is acquired
    */
   public LeaseOptions leaseTime(Duration duration) {
     return new LeaseOptions(
@@ -235,7 +243,10 @@ public final class LeaseOptions {
     return waitTime;
   }
 
-  /** Returns the total time for which the lease is renewed, or null if renewal is off. */
+  /**
+   * Returns the total time for which the lease is renewed, or null if renewal is off. After {@link
+   * #renewUntilReleased}, it is 36,500 days (about 100 years), which stands for no limit.
+   */
   public @Nullable Duration holdTimeMax() {
     return holdTimeMax;
   }

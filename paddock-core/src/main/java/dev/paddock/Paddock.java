@@ -55,7 +55,8 @@ public final class Paddock implements AutoCloseable {
    *
    * @param uri for example {@code redis://user:password@host:6379/0}, {@code rediss://host:6379}
    *     for TLS, {@code redis://node1:6379,node2:6379} for a cluster, or {@code
-   *     redis-sentinel://host1:26379,host2:26379/0#mymaster}
+   *     redis-sentinel://host1:26379,host2:26379/0#mymaster}. Without a scheme, {@code host:6379}
+   *     means {@code redis://host:6379}, and the port is required
    * @throws IllegalArgumentException if the URI is malformed, or unless exactly one module on the
    *     class path accepts it
    * @throws StoreException if the store is unreachable, rejects the credentials or is not supported

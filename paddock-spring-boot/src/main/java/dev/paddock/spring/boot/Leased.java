@@ -23,10 +23,11 @@ import org.springframework.aot.hint.annotation.Reflective;
  * }
  * </pre>
  *
- * <p>The lock is a {@link dev.paddock.Lease}, which expires if its holder crashes. It is acquired
- * before the method's transaction begins, renewed while the method runs, and released after the
- * transaction ends. For asynchronous methods, it is held until the returned future completes, the
- * subscription to the returned publisher ends, or the Kotlin {@code suspend} function returns.
+ * <p>The lock is a {@link dev.paddock.Lease} of {@code paddock-core}, which expires if its holder
+ * crashes. It is acquired before the method's transaction begins, renewed while the method runs,
+ * and released after the transaction ends. For asynchronous methods, it is held until the returned
+ * future completes, the subscription to the returned publisher ends, or the Kotlin {@code suspend}
+ * function returns.
  *
  * <p>A lease can be lost while the method is still running, which is logged as a warning. If a
  * second run would do damage, pass the fencing token from {@link CurrentLease} to the resource, so
@@ -61,6 +62,10 @@ public @interface Leased {
   /**
    * How long the lease lasts without renewal, and so how long a crashed holder blocks others: 1 ms
    * to 1 day. It defaults to {@code paddock.leases.lease-time}, which is 30 seconds unless set.
+   *
+   * <p>A time below the store's shortest lease is raised to it: 10 ms on Redis and Redlock, 100 ms
+   * on ZooKeeper and 1 second on etcd. A time above the store's longest lease is covered by
+   * renewal.
    */
   String leaseTime() default "";
 
