@@ -226,6 +226,7 @@ final class CacheAsideIT {
   }
 
   @Test
+  @SuppressWarnings("NullArgumentForNonNullParameter") // Applications do store null this way.
   void unreadableValue_throws_butOneThatReadsAsNull_isReplaced() {
     RedisTemplate<String, Object> template = new RedisTemplate<>();
     template.setKeySerializer(RedisSerializer.string());
