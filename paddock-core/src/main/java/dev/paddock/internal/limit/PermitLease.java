@@ -105,7 +105,9 @@ final class PermitLease {
   void setOneAside() {
     reserved = 1;
     size--;
-    allowed = Math.min(allowed, fallback ? fallbackShare() : size);
+    // Idle permits were counted against the larger size, so they must be asked for again.
+    due |= allowed > 0;
+    allowed = fallback ? Math.min(allowed, fallbackShare()) : 0;
   }
 
   /** Without the store, the reserved permit has to come out of this process's share. */

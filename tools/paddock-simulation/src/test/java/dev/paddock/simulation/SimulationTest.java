@@ -74,6 +74,11 @@ final class SimulationTest {
     run(List.of(Worlds.OUTBOX), 995_577_111_550L, 1, 100_000);
   }
 
+  @Test
+  void limit_permitReservedWhileOthersAreHeldIdle_isNotExceeded() {
+    run(List.of(Worlds.LIMIT), 606_394_916_438L, 1, 100_000);
+  }
+
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void world_ofTheSameSeed_takesTheSameCourse(Worlds kind) {
