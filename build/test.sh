@@ -134,6 +134,8 @@ run_ci() {
     verify "Smoke run on JDK 25" "${unchecked[@]}" -Dmaven.main.skip -Djvm="$jdk25/bin/java" \
       -Dtest="$smoke_tests" -Dsurefire.failIfNoSpecifiedTests=false \
       -Dit.test="$smoke_its" -Dfailsafe.failIfNoSpecifiedTests=false
+    JAVA_HOME=$jdk25 in_copy verify "Jars and Javadoc on JDK 25" "${unchecked[@]}" \
+      -Papi-docs -Dmaven.test.skip=true -DskipITs -Dassembly.skipAssembly
   fi
 }
 
