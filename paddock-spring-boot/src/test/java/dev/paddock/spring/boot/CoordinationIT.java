@@ -18,6 +18,7 @@ import dev.paddock.internal.claim.RawValues;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.testkit.RedisServerProcess;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -182,6 +183,15 @@ final class CoordinationIT {
     }
   }
 
+  private static long subscribers(String key) {
+    List<?> channels = (List<?>) redis.console().command("PUBSUB", "CHANNELS", "*" + key + "*");
+    if (channels.isEmpty()) {
+      return 0;
+    }
+    String channel = new String((byte[]) channels.get(0), StandardCharsets.UTF_8);
+    return (Long) ((List<?>) redis.console().command("PUBSUB", "NUMSUB", channel)).get(1);
+  }
+
   @Test
   void localCache_isLoadedByAllInstancesConcurrently_andThenNotWaitedFor(CapturedOutput log) {
     Instance[] fleet =
@@ -198,6 +208,9 @@ final class CoordinationIT {
         calls.add(later(() -> instance.library.find(key, others)));
       }
       awaitWaiters(4, fleet);
+      // An instance counts only a signal that reaches it, and that is later than its miss.
+      long missedMillis = System.currentTimeMillis();
+      Instance.eventually(() -> subscribers(key) == 2 && System.currentTimeMillis() > missedMillis);
       first.release();
 
       others.awaitRuns(2);
