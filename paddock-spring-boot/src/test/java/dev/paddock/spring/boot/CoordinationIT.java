@@ -183,9 +183,9 @@ final class CoordinationIT {
     }
   }
 
-  private static long subscribers(String key) {
-    List<?> channels = (List<?>) redis.console().command("PUBSUB", "CHANNELS", "*" + key + "*");
-    if (channels.isEmpty()) {
+  private static long subscribersOfTheOnlyChannel() {
+    List<?> channels = (List<?>) redis.console().command("PUBSUB", "CHANNELS");
+    if (channels.size() != 1) {
       return 0;
     }
     String channel = new String((byte[]) channels.get(0), StandardCharsets.UTF_8);
@@ -210,7 +210,8 @@ final class CoordinationIT {
       awaitWaiters(4, fleet);
       // An instance counts only a signal that reaches it, and that is later than its miss.
       long missedMillis = System.currentTimeMillis();
-      Instance.eventually(() -> subscribers(key) == 2 && System.currentTimeMillis() > missedMillis);
+      Instance.eventually(
+          () -> subscribersOfTheOnlyChannel() == 2 && System.currentTimeMillis() > missedMillis);
       first.release();
 
       others.awaitRuns(2);
