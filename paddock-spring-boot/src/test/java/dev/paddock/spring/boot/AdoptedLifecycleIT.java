@@ -133,13 +133,17 @@ final class AdoptedLifecycleIT {
     }
   }
 
-  private static void useDefaultConnectTimeout(AnnotationConfigApplicationContext context) {
+  private static void useDefaultsForConnecting(AnnotationConfigApplicationContext context) {
     var properties = (MapPropertySource) context.getEnvironment().getPropertySources().get("test");
     assertThat(properties.getSource().remove("paddock.connect-timeout")).isNotNull();
+    // It replaces the environment.
+    context.removeBeanDefinition(
+        context.getDefaultListableBeanFactory()
+            .getBeanNamesForType(WaitCounter.class, true, false)[0]);
   }
 
   @Test
-  void redisThatHangsAtTheStart_isNotAwaited_andTheFirstHerdLoadsOnce() {
+  void redisThatHangsAtTheStart_isNotAwaited_andTheFirstLoadTakesALease() {
     Logger logger = Logger.getLogger("dev.paddock");
     List<String> messages = new CopyOnWriteArrayList<>();
     logger.setFilter(record -> messages.add(record.getMessage()));
@@ -147,12 +151,15 @@ final class AdoptedLifecycleIT {
     try (Instance app =
         new Instance(
             redis.port(),
-            AdoptedLifecycleIT::useDefaultConnectTimeout,
+            AdoptedLifecycleIT::useDefaultsForConnecting,
             ADOPTED,
             "spring.data.redis.timeout=1h")) {
       redis.resume();
 
-      assertHerdLoadsOnce(Shape.PLAIN, app);
+      String keysDuringLoad =
+          app.library.find("1", () -> String.valueOf(redis.console().command("DBSIZE")));
+
+      assertThat(keysDuringLoad).isEqualTo("1");
       assertThat(Protection.problems(app.context.getBeanFactory())).isEmpty();
       // A startup that had waited would have given up on its first attempt.
       assertThat(messages).noneMatch(message -> message.contains("started without the store"));
