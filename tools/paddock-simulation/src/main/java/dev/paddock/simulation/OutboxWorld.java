@@ -141,8 +141,11 @@ final class OutboxWorld extends FleetWorld {
 
   @Override
   void close(Pod pod) {
-    outbox(pod).close();
-    super.close(pod);
+    // A process that still waits for the database has not finished starting.
+    if (outboxes.containsKey(pod)) {
+      outbox(pod).close();
+      super.close(pod);
+    }
   }
 
   @Override

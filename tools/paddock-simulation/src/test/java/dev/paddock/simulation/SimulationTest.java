@@ -75,6 +75,11 @@ final class SimulationTest {
   }
 
   @Test
+  void outbox_closeOfAProcessThatWaitsForTheDatabase_isSkipped() {
+    run(List.of(Worlds.OUTBOX), 390_407_368_843L, 1, 100_000);
+  }
+
+  @Test
   void limit_permitReservedWhileOthersAreHeldIdle_isNotExceeded() {
     run(List.of(Worlds.LIMIT), 606_394_916_438L, 1, 100_000);
   }
