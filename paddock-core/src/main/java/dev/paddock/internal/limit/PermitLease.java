@@ -36,6 +36,7 @@ final class PermitLease {
   private static final long MEMBERSHIP_GRACE_MILLIS = 10_000;
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RESUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final EngineContext engine;
@@ -72,6 +73,8 @@ final class PermitLease {
 
   private @Nullable HintSubscription subscription;
   private boolean notified;
+  private boolean subscriptionFailed;
+  private long subscribedNanos;
   private Environment.Timer timer = () -> {};
 
   /**
@@ -332,9 +335,16 @@ final class PermitLease {
 
   /** Only members subscribe, because the store counts subscribers to notice a lost record. */
   private void subscribe() {
+    long now = engine.env().nanoTime();
+    if (subscription != null && subscriptionFailed && now - subscribedNanos >= RESUBSCRIBE_NANOS) {
+      subscription.close();
+      subscription = null;
+    }
     if (subscription != null || engine.isClosed()) {
       return;
     }
+    subscriptionFailed = false;
+    subscribedNanos = now;
     HintSubscription opened =
         engine
             .gateway()
@@ -360,6 +370,7 @@ final class PermitLease {
                       () -> {
                         if (opened.equals(subscription)) {
                           notified = ready;
+                          subscriptionFailed = !ready;
                           due |= ready && !isIdle();
                         }
                       }));

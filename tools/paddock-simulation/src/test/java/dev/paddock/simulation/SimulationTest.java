@@ -80,6 +80,11 @@ final class SimulationTest {
   }
 
   @Test
+  void limit_subscriptionThatFailedDuringAPartition_isRetried() {
+    run(List.of(Worlds.LIMIT), 708_627_781_237L, 1, 100_000);
+  }
+
+  @Test
   void limit_permitReservedWhileOthersAreHeldIdle_isNotExceeded() {
     run(List.of(Worlds.LIMIT), 606_394_916_438L, 1, 100_000);
   }
