@@ -103,26 +103,30 @@ final class WarmUpStore implements FillStore {
   @Override
   public CompletionStage<PutOutcome> put(
       StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis) {
-    throw new UnsupportedOperationException();
+    throw onlyLoads();
   }
 
   @Override
   public CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis) {
-    throw new UnsupportedOperationException();
+    throw onlyLoads();
   }
 
   @Override
   public CompletionStage<Void> expire(StoreKey key, long holdOffMillis) {
-    throw new UnsupportedOperationException();
+    throw onlyLoads();
   }
 
   @Override
   public CompletionStage<Long> raiseBarrier(BarrierRequest request) {
-    throw new UnsupportedOperationException();
+    throw onlyLoads();
   }
 
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
-    throw new UnsupportedOperationException();
+    throw onlyLoads();
+  }
+
+  private static UnsupportedOperationException onlyLoads() {
+    return new UnsupportedOperationException("the warm-up only loads and waits");
   }
 }
