@@ -116,7 +116,7 @@ check_boot_versions() {
 
 run_quick() {
   force_compilation
-  record_tier ci "failover, several JVMs or installed programs"
+  record_tier ci "faults, several JVMs, installed programs or slow tests"
   record_tier full "version matrix and long runs"
   if [ -z "$module" ] || [[ $module == *spring-boot-compat ]]; then
     record_skip "integration tests on Spring Boot 3.5" "left to ./paddock test --ci"
@@ -127,7 +127,7 @@ run_quick() {
 run_ci() {
   local unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
   record_tier full "version matrix and long runs"
-  verify "Failover, several JVMs and installed programs" "${unchecked[@]}" \
+  verify "Faults, several JVMs, installed programs and slow tests" "${unchecked[@]}" \
     -Dpaddock.tier=ci -Dgroups=ci -DexcludedGroups=full
   check_lab_page
   if find_jdk25; then

@@ -355,4 +355,20 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>quick-tier</id>
+      <activation>
+        <property>
+          <name>paddock.tier</name>
+          <value>quick</value>
+        </property>
+      </activation>
+      <properties>
+        <!-- The remaining modules wait for this one, so its tests get both cores. -->
+        <forkCount>2</forkCount>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Turns of a {@link Serial} under every schedule that the model checker tries. */
+@Tag("ci")
 final class SerialLincheckTest {
   @Test
   void turns_ofTwoSubmitters_neitherOverlapNorGetLostNorOvertake() {

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The commands around leases, at real servers. */
+@Tag("ci")
 final class LeaseToolIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final LeaseOptions MINUTES =
@@ -273,7 +274,6 @@ final class LeaseToolIT {
   }
 
   @Test
-  @Tag("ci")
   void redlock_bootstrappedThenGivenANewServer_keepsTokensInOrder() {
     try (RedisServerProcess a = RedisServerProcess.start();
         RedisServerProcess b = RedisServerProcess.start();

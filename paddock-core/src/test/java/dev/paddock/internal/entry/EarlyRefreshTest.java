@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,6 +50,7 @@ final class EarlyRefreshTest {
     return new Figures((double) recomputations / EXPIRIES, gaps / EXPIRIES / 1_000);
   }
 
+  @Tag("ci")
   @ParameterizedTest
   @CsvSource({"1, 2.72, 0.10", "0.5, 7.39, 0.27", "2, 1.65, 0.06"})
   void alone_itRecomputesAsOftenAsThePaperSays(double beta, double expected, double tolerance) {
@@ -57,6 +59,7 @@ final class EarlyRefreshTest {
     }
   }
 
+  @Tag("ci")
   @Test
   void alone_itsGapIsThatOfThePaper() {
     for (long seed = 1; seed <= 3; seed++) {

@@ -23,9 +23,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A lease in the hands of several threads, under every schedule that the model checker tries. */
+@Tag("ci")
 final class HeldLeaseLincheckTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 

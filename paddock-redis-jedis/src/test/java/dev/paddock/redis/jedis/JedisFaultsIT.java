@@ -20,12 +20,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** What becomes of commands when connections break, servers hang or go. */
+@Tag("ci")
 final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   @Override
   protected JedisTransport open(StoreOptions options) {

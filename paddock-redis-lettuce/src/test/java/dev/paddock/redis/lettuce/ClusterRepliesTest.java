@@ -25,11 +25,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of a command when a node of a cluster answers with an error, or not at all. */
+@Tag("ci")
 final class ClusterRepliesTest {
   private static final String DONE = "*1\r\n" + bulk("done");
   private static final byte[] SCRIPT = bytes("return {'done'}");

@@ -17,8 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
   @Override
   protected LettuceTransport open(StoreOptions options) {

@@ -19,11 +19,13 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Values kept in one process, changed by another, through real servers. */
 @Timeout(180)
+@Tag("ci")
 final class NearCacheIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
