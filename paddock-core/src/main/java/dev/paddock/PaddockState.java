@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param flights the number of keys that this process is loading or waiting for, or briefly
  *     remembers as being loaded elsewhere
  * @param leasesHeld the number of fill leases that this process holds
- * @param overdueLoads the number of loads that are still running after {@code maxLoadTime}
+ * @param overdueLoads the number of loads that are still running after {@code maxLoadTime}. An
+ *     asynchronous load stops counting after three times {@code maxLoadTime}.
  * @param longestLoad the age of the oldest running load; zero if there is none
  * @param clockOffset how far the store's clock is ahead of this process's wall clock, accurate to
  *     about half a round trip; null before connecting and after closing. On a cluster, it refers to

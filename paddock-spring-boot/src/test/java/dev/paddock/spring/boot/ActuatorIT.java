@@ -11,7 +11,6 @@ import static org.awaitility.Awaitility.await;
 import dev.paddock.Cache;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
-import dev.paddock.Loader;
 import dev.paddock.Paddock;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
@@ -159,7 +158,9 @@ final class ActuatorIT {
   @Test
   void health_whileALoadHangs_isDegraded() {
     CompletableFuture<Object> source = new CompletableFuture<>();
-    CompletableFuture<Object> answer = cache("posts").getAsync(-1L, Loader.async(key -> source));
+    // A blocking load, because an asynchronous one is counted only for a limited time.
+    CompletableFuture<Object> answer =
+        CompletableFuture.supplyAsync(() -> cache("posts").get(-1L, key -> source.join()));
     await()
         .atMost(LONG)
         .untilAsserted(
@@ -174,7 +175,7 @@ final class ActuatorIT {
         .atMost(LONG)
         .untilAsserted(
             () -> assertThat(ask("GET", "/health/paddock").at("status")).isEqualTo("UP"));
-    assertThat(answer).isCompletedExceptionally();
+    assertThat(answer).succeedsWithin(LONG).isEqualTo("late");
   }
 
   @Test

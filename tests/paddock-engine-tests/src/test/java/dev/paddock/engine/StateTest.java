@@ -41,11 +41,7 @@ final class StateTest {
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       Paddock paddock = memory.paddock();
       Cache<String, String> cache =
-          paddock
-              .cache("c", Codecs.string())
-              .timeToLive(Duration.ofMinutes(1))
-              .maxLoadTime(Duration.ofMillis(300))
-              .build();
+          paddock.cache("c", Codecs.string()).timeToLive(Duration.ofMinutes(1)).build();
       PaddockState rest = paddock.state();
       assertThat(rest.open()).isTrue();
       assertThat(rest.connected()).isTrue();
@@ -53,21 +49,6 @@ final class StateTest {
       assertThat(rest.leasesHeld()).isZero();
       assertThat(rest.longestLoad()).isZero();
       assertThat(rest.clockOffset()).isNotNull();
-      CompletableFuture<@Nullable String> source = new CompletableFuture<>();
-      AsyncLoader<String, String> hung = Loader.async(key -> source);
-      CompletableFuture<@Nullable String> answer = cache.getAsync("k", hung);
-      await()
-          .atMost(LONG)
-          .untilAsserted(() -> assertThat(paddock.state().longestLoad()).isPositive());
-      assertThat(paddock.state().flights()).isEqualTo(1);
-      await()
-          .atMost(LONG)
-          .untilAsserted(() -> assertThat(paddock.state().overdueLoads()).isEqualTo(1));
-      assertThat(paddock.state().longestLoad()).isGreaterThanOrEqualTo(Duration.ofMillis(300));
-      source.complete("v");
-      await().atMost(LONG).untilAsserted(() -> assertThat(paddock.state().flights()).isZero());
-      assertThat(paddock.state().overdueLoads()).isZero();
-      assertThat(answer).isCompletedExceptionally();
       AtomicInteger held = new AtomicInteger();
       cache.get(
           "other",
@@ -93,6 +74,40 @@ final class StateTest {
       paddock.close();
       assertThat(paddock.state().open()).isFalse();
       assertThat(paddock.state().clockOffset()).isNull();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void asynchronousLoad_isOverdueUntilItEndsOrIsForgotten(boolean ends) {
+    try (InMemoryPaddock memory = InMemoryPaddock.virtual(1)) {
+      Paddock paddock = memory.paddock();
+      VirtualEnvironment time = memory.environment();
+      Cache<String, String> cache =
+          paddock.cache("c", Codecs.string()).maxLoadTime(Duration.ofSeconds(10)).build();
+      CompletableFuture<@Nullable String> source = new CompletableFuture<>();
+      AsyncLoader<String, String> hung = Loader.async(key -> source);
+      CompletableFuture<@Nullable String> answer = cache.getAsync("k", hung);
+
+      time.advance(Duration.ofSeconds(9));
+      assertThat(paddock.state().flights()).isEqualTo(1);
+      assertThat(paddock.state().longestLoad()).isPositive();
+      assertThat(paddock.state().overdueLoads()).isZero();
+
+      time.advance(Duration.ofSeconds(2));
+      assertThat(paddock.state().overdueLoads()).isEqualTo(1);
+      assertThat(answer).isCompletedExceptionally();
+
+      time.advance(Duration.ofSeconds(17));
+      assertThat(paddock.state().overdueLoads()).isEqualTo(1);
+      assertThat(paddock.state().longestLoad()).isGreaterThan(Duration.ofSeconds(27));
+
+      if (ends) {
+        source.complete("v");
+      }
+      time.advance(Duration.ofSeconds(ends ? 1 : 3));
+      assertThat(paddock.state().flights()).isZero();
+      assertThat(paddock.state().overdueLoads()).isZero();
     }
   }
 
