@@ -11,6 +11,8 @@ home=$PWD
 
 # The build compiles against the oldest supported version.
 newest_lettuce=7.7.0.RELEASE
+# Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
+late_modules=tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts
 smoke_tests='dev.paddock.engine.*Test,dev.paddock.leases.*Test,dev.paddock.jackson*.*Test'
 smoke_its=PinnedThreadsIT,LettuceFillStoreIT,JedisFillStoreIT,HerdIT,SpringCacheIT
 
@@ -61,7 +63,7 @@ tested_modules() {
     "") all_modules ;;
     # It has no tests of its own, and runs those of paddock-spring-boot.
     *spring-boot-compat) echo paddock-spring-boot "$module" ;;
-    *) echo "$module" ;;
+    *) echo "${module//,/ }" ;;
   esac
 }
 
@@ -115,18 +117,27 @@ check_boot_versions() {
 }
 
 run_quick() {
+  local options=(-Dpaddock.tier=quick)
   force_compilation
   record_tier ci "faults, several JVMs, installed programs or slow tests"
   record_tier full "version matrix and long runs"
   if [ -z "$module" ] || [[ $module == *spring-boot-compat ]]; then
     record_skip "integration tests on Spring Boot 3.5" "left to ./paddock test --ci"
   fi
-  verify "Lint, unit tests and embedded servers" -Dpaddock.tier=quick
+  if [ -z "$module" ]; then
+    record_skip "${late_modules//,/, }" "left to ./paddock test --ci"
+    options+=(-pl "!${late_modules//,/,!}")
+  fi
+  verify "Lint, unit tests and embedded servers" "${options[@]}"
 }
 
 run_ci() {
   local unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
   record_tier full "version matrix and long runs"
+  if [ -z "$module" ]; then
+    module=$late_modules force_compilation
+    module=$late_modules verify "Lint and quick tests of Kotlin, the benchmarks and the example"
+  fi
   verify "Faults, several JVMs, installed programs and slow tests" "${unchecked[@]}" \
     -Dpaddock.tier=ci -Dgroups=ci -DexcludedGroups=full
   check_lab_page

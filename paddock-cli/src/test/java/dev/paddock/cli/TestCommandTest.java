@@ -141,6 +141,27 @@ final class TestCommandTest {
   }
 
   @Test
+  void modulesThatTheQuickTierLeavesOut_areLintedAndTestedByTheNext() throws Exception {
+    assertThat(run(0))
+        .contains("paddock-benchmarks", "trending-posts: left to ./paddock test --ci");
+    assertThat(home.resolve("target/test-quick.log"))
+        .content()
+        .contains("-pl !tests/paddock-kotlin,!tools/paddock-benchmarks,!examples/trending-posts ");
+
+    Path unchecked = write("tools/paddock-benchmarks/target/classes/A.class", "");
+    maven(1, "");
+    run(1, "--ci");
+
+    assertThat(home.resolve("target/test-ci.log"))
+        .content()
+        .contains("-pl tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts -am")
+        .doesNotContain("-Dchecks=off", "-Dgroups");
+    assertThat(unchecked).doesNotExist();
+    assertThat(home.resolve("tests/paddock-kotlin/target/selected")).exists();
+    assertThat(home.resolve("examples/trending-posts/target/selected")).exists();
+  }
+
+  @Test
   void failedTest_isNamed() throws Exception {
     maven(1, "<testcase name=\"a\" classname=\"p.BadIT\">\n<failure/>\n</testcase>\n");
 
