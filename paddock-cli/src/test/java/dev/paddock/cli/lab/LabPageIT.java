@@ -388,7 +388,9 @@ final class LabPageIT {
     assertThat(picture.getWidth()).isGreaterThan(600);
     assertThat(picture.getHeight()).isGreaterThan(400);
     assertThat(html)
-        .doesNotContain(server.uri(), String.valueOf(server.port()))
+        .doesNotContain(server.uri())
+        // The port's digits alone can occur in any of the run's timestamps.
+        .doesNotContainPattern("(?i)(127\\.0\\.0\\.1:|localhost:|port\\W+)" + server.port())
         .doesNotContainPattern("(src|href)=\"?https?:");
     Path file = Files.writeString(folder.resolve("run.html"), html, UTF_8);
 

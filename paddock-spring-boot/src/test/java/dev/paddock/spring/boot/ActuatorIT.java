@@ -195,7 +195,10 @@ final class ActuatorIT {
         assertThat(health.status()).isEqualTo(200);
         assertThat(health.at("status")).isEqualTo("DEGRADED");
         assertThat(health.at("details", "reasons", "0")).asString().contains("since the start");
-        assertThat(health.body()).doesNotContain("hush", "127.0.0.1", String.valueOf(redis.port()));
+        assertThat(health.body())
+            .doesNotContain("hush", "127.0.0.1")
+            // As a whole number, because its digits can occur in a duration.
+            .doesNotContainPattern("(?<![\\d.])" + redis.port() + "(?!\\d)");
         for (String path : List.of("/health", "/health/liveness", "/health/readiness")) {
           assertThat(ask(late, "GET", path).status()).as(path).isEqualTo(200);
           assertThat(ask(late, "GET", path).at("status")).as(path).isEqualTo("UP");
