@@ -1,7 +1,7 @@
 # Copyright The Paddock Authors
 # SPDX-License-Identifier: Apache-2.0
 #
-# Facts about the Maven project, for scripts to source.
+# Facts about the project and its dependencies, for scripts to source.
 # shellcheck shell=bash disable=SC2034
 
 # Maven options that build jars without compiling tests or linting.
@@ -16,4 +16,11 @@ project_version() {
 published_modules() {
   sed -n '/<dependencyManagement>/,/<\/dependencyManagement>/s:.*<artifactId>\(paddock-.*\)</artifactId>.*:\1:p' \
     "$1/paddock-bom/pom.xml"
+}
+
+# Installs the npm packages of the folder $1, unless they are up to date. Each install needs the
+# registry, because the lock files have no download addresses.
+install_npm_packages() {
+  [ "$1/node_modules/.package-lock.json" -nt "$1/package-lock.json" ] ||
+    (cd "$1" && npm ci --ignore-scripts --no-audit --no-fund --loglevel error)
 }

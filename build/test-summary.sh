@@ -82,7 +82,12 @@ list_results() { # HEADING KINDS
   printf '%s\n%s\n' "$1" "$lines"
 }
 
-print_summary() { # EXIT_STATUS LOG_FILE: fails unless the run passed
+show_cause() { # STEP_LOG: Maven's first errors, or else the last lines
+  echo "No test failed. From the output of the last step:"
+  { grep -m 4 '^\[ERROR\]' "$1" || tail -n 10 "$1"; } | sed 's/^/  /'
+}
+
+print_summary() { # EXIT_STATUS LOG_FILE LAST_STEP STEP_LOG: fails unless the run passed
   local failed skipped time
   failed=$(count_results failed)
   skipped=$(count_results aborted)
@@ -91,12 +96,13 @@ print_summary() { # EXIT_STATUS LOG_FILE: fails unless the run passed
   cat "$summary/times" "$summary/tiers"
   list_results "Skipped:" 'skipped|aborted'
   list_results "Failed (output is in the module's target/*-reports):" failed
+  [ "$1" = 0 ] || [ "$failed" != 0 ] || show_cause "$4"
   echo "Full output: $2"
   echo "$(($(count_results test) - failed - skipped)) passed, $failed failed, $skipped skipped"
   if [ "$1" = 0 ] && [ "$failed" = 0 ]; then
     echo "Finished in $time."
   else
-    echo "FAILED after $time."
+    echo "FAILED after $time, in the step \"$3\"."
     return 1
   fi
 }

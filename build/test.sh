@@ -6,6 +6,8 @@
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
 home=$PWD
+# shellcheck source=build/project.sh
+. build/project.sh
 # shellcheck source=build/test-summary.sh
 . build/test-summary.sh
 
@@ -37,10 +39,20 @@ choose_module() { # NAME, with or without its folder and "paddock-"
   [ -n "$module" ] || refuse "--module takes one of: $(all_modules | sed 's:.*/::; s/^paddock-//' | xargs)"
 }
 
+start_step() { # TITLE
+  step=$1
+  : >"$step_log"
+  echo "== $step"
+}
+
+logged() { # COMMAND...
+  "$@" 2>&1 | tee -a "$step_log" "$log"
+}
+
 verify() { # TITLE MAVEN_OPTION...: one Maven run in the current folder
-  local title=$1 each status=0 selection=()
+  local each status=0 selection=()
+  start_step "$1"
   shift
-  echo "== $title"
   for each in $(all_modules); do
     rm -rf -- "$each"/target/{surefire-reports,failsafe-reports,selected}
   done
@@ -52,9 +64,9 @@ verify() { # TITLE MAVEN_OPTION...: one Maven run in the current folder
     done
   fi
   # More threads than cores, because many tests mostly wait for servers.
-  mvn -B -ntp -T 3 --fail-at-end ${selection[@]+"${selection[@]}"} "$@" verify 2>&1 |
-    tee "$scratch/maven.log" | tee -a "$log" | show_progress || status=$?
-  record_run "$title" "$scratch/maven.log"
+  logged mvn -B -ntp -T 3 --fail-at-end ${selection[@]+"${selection[@]}"} "$@" verify |
+    show_progress || status=$?
+  record_run "$step" "$step_log"
   return "$status"
 }
 
@@ -92,19 +104,24 @@ find_jdk25() {
   return 1
 }
 
-check_lab_page() {
+test_lab_page() {
   local page=paddock-cli/src/main/resources/dev/paddock/cli/lab/web
+  install_npm_packages paddock-cli/web
+  (cd paddock-cli/web && npm test && node build.mjs "$scratch/page")
+  diff -rq "$page" "$scratch/page" || {
+    echo "$page is out of date: run npm run build in paddock-cli/web and commit the result" >&2
+    return 1
+  }
+}
+
+check_lab_page() {
   [ "${module:-paddock-cli}" = paddock-cli ] || return 0
   if ! command -v npm >/dev/null; then
     record_skip "the lab's JavaScript" "npm is not installed"
     return
   fi
-  echo "== The lab's JavaScript"
-  (cd paddock-cli/web && npm ci --ignore-scripts --no-audit --no-fund && npm test && node build.mjs "$scratch/page")
-  diff -rq "$page" "$scratch/page" || {
-    echo "$page is out of date: run npm run build in paddock-cli/web and commit the result" >&2
-    return 1
-  }
+  start_step "The lab's JavaScript"
+  logged test_lab_page
 }
 
 check_boot_versions() {
@@ -113,7 +130,8 @@ check_boot_versions() {
     record_skip "every version of Spring Boot" "redis-server or etcd is not installed"
     return
   fi
-  .ci/consumer --all-versions
+  start_step "Every version of Spring Boot"
+  logged .ci/consumer --all-versions
 }
 
 run_quick() {
@@ -166,7 +184,7 @@ run_full() {
 
 finish() {
   local status=$?
-  print_summary "$status" "$log" || status=1
+  print_summary "$status" "$log" "$step" "$step_log" || status=1
   rm -rf -- "$scratch"
   exit "$status"
 }
@@ -196,8 +214,11 @@ export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m ${MAVE
 [[ "$MAVEN_OPTS ${JAVA_TOOL_OPTIONS:-}" == *+Use*GC* ]] || MAVEN_OPTS+=" -XX:+UseParallelGC"
 scratch=$(mktemp -d)
 log=$home/target/test-$tier.log
+step=Set-up
+step_log=$scratch/step.log
 mkdir -p "$home/target"
 : >"$log"
+: >"$step_log"
 echo "Maven's full output goes to $log"
 start_summary "$scratch"
 trap finish EXIT

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,7 +25,9 @@ final class TestCommandTest {
 
   @BeforeEach
   void install() throws IOException {
-    for (String file : List.of("paddock", "pom.xml", "build/test.sh", "build/test-summary.sh")) {
+    for (String file :
+        List.of(
+            "paddock", "pom.xml", "build/project.sh", "build/test.sh", "build/test-summary.sh")) {
       write(file, Files.readString(Path.of("..", file)));
     }
     write("output", "");
@@ -47,7 +50,11 @@ final class TestCommandTest {
         mkdir -p paddock-core/target/failsafe-reports
         cp report paddock-core/target/failsafe-reports/TEST-a.xml
         """;
-    assertThat(write("bin/mvn", script + "exit " + exitCode).toFile().setExecutable(true)).isTrue();
+    program("mvn", script + "exit " + exitCode);
+  }
+
+  private void program(String name, String script) throws IOException {
+    assertThat(write("bin/" + name, script).toFile().setExecutable(true)).isTrue();
   }
 
   private String run(int exitCode, String... args) throws Exception {
@@ -165,13 +172,43 @@ final class TestCommandTest {
   void failedTest_isNamed() throws Exception {
     maven(1, "<testcase name=\"a\" classname=\"p.BadIT\">\n<failure/>\n</testcase>\n");
 
-    assertThat(run(1)).contains("BadIT#a", "0 passed, 1 failed", "FAILED");
+    assertThat(run(1))
+        .contains("BadIT#a", "0 passed, 1 failed", "FAILED")
+        .doesNotContain("No test failed");
   }
 
   @Test
-  void failedBuild_withoutAFailedTest_failsTheRun() throws Exception {
+  void failedBuild_withoutAFailedTest_endsWithItsError() throws Exception {
+    write("output", "[ERROR] The forked VM terminated\n" + "[INFO] more\n".repeat(20));
     maven(1, "");
 
-    assertThat(run(1)).contains("FAILED");
+    assertThat(run(1))
+        .containsSubsequence(
+            "== Summary",
+            "[ERROR] The forked VM terminated",
+            "FAILED",
+            "in the step \"Lint, unit tests and embedded servers\"");
+  }
+
+  @Test
+  void failedStep_outsideMaven_endsWithItsLastLines() throws Exception {
+    write("paddock-cli/web/package-lock.json", "");
+    program("npm", "#!/bin/sh\necho \"npm $1: no registry\" >&2\nexit 1");
+
+    assertThat(run(1, "--ci"))
+        .containsSubsequence(
+            "== Summary", "npm ci: no registry", "FAILED", "in the step \"The lab's JavaScript\"")
+        .doesNotContain("npm test");
+    assertThat(home.resolve("target/test-ci.log")).content().contains("npm ci: no registry");
+  }
+
+  @Test
+  void labPackages_thatAreUpToDate_areNotInstalledAgain() throws Exception {
+    Files.setLastModifiedTime(
+        write("paddock-cli/web/package-lock.json", ""), FileTime.fromMillis(0));
+    write("paddock-cli/web/node_modules/.package-lock.json", "");
+    program("npm", "#!/bin/sh\necho \"npm $1\"\nexit 1");
+
+    assertThat(run(1, "--ci")).contains("npm test").doesNotContain("npm ci");
   }
 }
