@@ -389,8 +389,8 @@ final class LabPageIT {
     assertThat(picture.getHeight()).isGreaterThan(400);
     assertThat(html)
         .doesNotContain(server.uri())
-        // The port's digits alone can occur in any of the run's timestamps.
-        .doesNotContainPattern("(?i)(127\\.0\\.0\\.1:|localhost:|port\\W+)" + server.port())
+        // As a whole number, because its digits can occur in a timestamp or an identifier.
+        .doesNotContainPattern("(?<![\\w.])" + server.port() + "(?!\\w)")
         .doesNotContainPattern("(src|href)=\"?https?:");
     Path file = Files.writeString(folder.resolve("run.html"), html, UTF_8);
 
