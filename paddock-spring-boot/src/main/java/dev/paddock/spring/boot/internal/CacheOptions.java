@@ -13,6 +13,7 @@ import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -319,7 +320,23 @@ public final class CacheOptions {
       String name,
       Function<CacheSettings, @Nullable T> setting) {
     boolean own = own(cache, properties, setting).isPresent();
-    return (own ? "paddock.caches." + cache : "paddock.defaults") + "." + name;
+    return own ? property(cache, name) : "paddock.defaults." + name;
+  }
+
+  /** Returns the name of a cache's property, as it has to be written in a properties file. */
+  public static String property(String cache, String name) {
+    if (cache.matches("[A-Za-z0-9][\\w-]*")) {
+      return "paddock.caches." + cache + "." + name;
+    }
+    StringBuilder text = new StringBuilder("paddock.caches[");
+    for (char c : cache.toCharArray()) {
+      if (c < ' ' || c > '~') {
+        text.append("\\u").append(HexFormat.of().toHexDigits(c));
+      } else {
+        text.append(":= \\".indexOf(c) < 0 ? "" : "\\").append(c);
+      }
+    }
+    return text + "]." + name;
   }
 
   private static int bytes(DataSize size) {

@@ -5,10 +5,12 @@
 package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.CacheBuilder;
+import dev.paddock.CacheConfiguration;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -75,6 +77,19 @@ public final class AdoptedOptions {
     Double beta = own(CacheSettings::getEarlyRefresh);
     Double part = own(CacheSettings::getEarlyRefreshAt);
     return (beta != null && beta > 0) || (part != null && part < 1);
+  }
+
+  /**
+   * Returns the settings in force, by the names of their properties. It has {@code time-to-live}
+   * only if that replaces the application's TTL.
+   */
+  public Map<String, Object> inForce(CacheConfiguration<?, ?> engine) {
+    Map<String, Object> settings = CacheOptions.inForce(engine);
+    settings.keySet().removeIf(each -> !NAMES.contains(each) && !OWN_NAMES.contains(each));
+    if (timeToLive() == null) {
+      settings.remove("time-to-live");
+    }
+    return settings;
   }
 
   private <T> @Nullable T own(Function<CacheSettings, @Nullable T> setting) {
