@@ -1,8 +1,14 @@
 /**
  * The engine. Not for use from outside: no compatibility is promised.
  *
- * <p>The packages are layers, each using only those after it: {@code cache}, {@code load}, {@code
- * entry}, {@code store}, and this one. {@code lease} uses only this one.
+ * <ul>
+ *   <li>{@code Serial} runs tasks one at a time without a lock, and {@code Deadlines} ends waits.
+ *   <li>{@code Events} notifies listeners, and {@code Limits} checks the ranges of options.
+ *   <li>{@code SystemEnvironment} supplies real clocks and threads. Without virtual threads, its
+ *       executor is a {@code WorkerPool}.
+ * </ul>
+ *
+ * <p>The packages below this one are layers, in the order that ARCHITECTURE.md gives.
  */
 @NullMarked
 package dev.paddock.internal;

@@ -7,3 +7,16 @@
 package dev.paddock.etcd;
 
 import org.jspecify.annotations.NullMarked;
+
+/*
+ * - EtcdLeaseStore describes the protocol in its comment, and KeyTtl changes a lease's duration.
+ * - Commands and Members fail over, and ServerVersions warns of unsafe versions.
+ *
+ * There is one jetcd client per member, because a partitioned member keeps a healthy connection,
+ * and round robin would keep using it. The gRPC reconnect backoff is reset by reflection, because
+ * jetcd does not expose its channel.
+ *
+ * The module declares each shared Netty jar. Importing Netty's BOM into ours would override the
+ * application's version, and shading is not possible because jetcd and Netty types appear in the
+ * API.
+ */

@@ -16,3 +16,8 @@
 package dev.paddock.jdbc;
 
 import org.jspecify.annotations.NullMarked;
+
+/*
+ * OutboxRelay delivers the rows of an OutboxTable. OutboxHeads schedules its scans, RelayStatement
+ * sets the isolation level, and HandlerCalls runs custom handlers.
+ */

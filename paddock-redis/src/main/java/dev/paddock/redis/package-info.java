@@ -1,6 +1,6 @@
 /**
- * What every Redis client shares: {@link dev.paddock.redis.RedisFillStore} runs the six scripts
- * over a {@link dev.paddock.redis.RedisTransport}, which is all that a client library has to bring.
+ * What every Redis client shares: {@link dev.paddock.redis.RedisFillStore} runs the scripts over a
+ * {@link dev.paddock.redis.RedisTransport}, which is all that a client library has to bring.
  * Leases: {@link dev.paddock.redis.RedisLeaseStore} on one primary, {@link
  * dev.paddock.redis.RedlockLeaseStore} on a majority of independent {@link
  * dev.paddock.redis.RedlockNode}s, which a {@link dev.paddock.redis.RedlockBootstrap} begins.
@@ -11,3 +11,29 @@
 package dev.paddock.redis;
 
 import org.jspecify.annotations.NullMarked;
+
+/*
+ * - EntryFormat is the stored header, and SlotTags places a lease in its value's slot. ValueForm
+ *   and AdoptedForm are the two forms of values.
+ * - RedisMarkerStore keeps tag markers, and ServerClocks estimates the servers' clocks.
+ * - Locks on one primary: LeaseLine is the queue of processes, and LeaseResends handles releases
+ *   after a reconnect.
+ * - Redlock: RedlockAcquire, RedlockExtensions, RedlockRelease, RedlockKeeper (readmission) and
+ *   RedlockFounding (bootstrap).
+ *
+ * The queue of waiting processes travels with the release's notification. Waking all of them would
+ * pick a random winner, and a queue key would need expiry, cleanup and a read on every uncontended
+ * acquire.
+ *
+ * A resent release cannot tell its own success from a lost lease. A tombstone could, but it would
+ * cost a key per release, and a full Redis would refuse it.
+ *
+ * Redlock spreads names over 1024 counters. With a single counter, concurrent acquires of different
+ * names would get different votes, and nearly always need COMMIT. The counters share one hash, so
+ * that readmission can raise them all with one key. INFO stays inside the scripts, or a command
+ * that is resent after a restart could get a vote.
+ *
+ * Only a majority may say that a lease is held, because callers then skip their work. After a
+ * failed attempt, servers that refused get no release, which would double the cost of each poll.
+ * Silent ones do, since they may vote late.
+ */

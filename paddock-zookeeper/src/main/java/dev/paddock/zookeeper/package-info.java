@@ -7,3 +7,8 @@
 package dev.paddock.zookeeper;
 
 import org.jspecify.annotations.NullMarked;
+
+/*
+ * ZooKeeperLeaseStore describes the protocol in its comment, and SessionLife tracks how long the
+ * session is known to last.
+ */

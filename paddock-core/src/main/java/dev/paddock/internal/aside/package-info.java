@@ -3,7 +3,12 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 
-/** Cache-aside on an application's own keys: a front on {@code claim}, for Java and Spring. */
+/**
+ * Cache-aside on an application's own keys: a front on {@code claim}, for Java and Spring.
+ *
+ * <p>{@code AsideRead} reads and {@code AsideWrite} writes. Each Redis client implements {@code
+ * AsideKey}.
+ */
 @NullMarked
 package dev.paddock.internal.aside;
 

@@ -2,7 +2,18 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** The cache API on top of the engine: reads, writes and lifecycle. */
+/**
+ * The cache API on top of the engine: reads, writes and lifecycle.
+ *
+ * <ul>
+ *   <li>{@code Engine} owns the lifecycle, and {@code CacheEngine} implements the API.
+ *   <li>{@code ReadPath} answers a read, and {@code ReadCoalescer} shares its GET. A {@code
+ *       BulkRead} runs one {@code BulkCall} per key.
+ *   <li>{@code Changes} sends writes, and {@code WriteOrder} keeps their order.
+ *   <li>{@code StoreAside} is cache-aside in plain Java, and {@code EngineInvalidator} delivers the
+ *       outbox's rows.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.internal.cache;
 

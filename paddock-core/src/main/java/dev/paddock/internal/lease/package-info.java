@@ -2,7 +2,21 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** The lock engine: acquiring, renewing and releasing leases. */
+/**
+ * The lock engine: acquiring, renewing and releasing leases.
+ *
+ * <ul>
+ *   <li>{@code LeaseEngine} acquires and cleans up, and {@code LeaseQueue} waits and hands over.
+ *   <li>{@code HeldLease} tracks validity, renewal and loss, and {@code LeasedWork} runs work under
+ *       a lease.
+ *   <li>{@code LeaseTerms} holds the durations, {@code LeaseIdentity} the label and token epoch,
+ *       and {@code DelayedRelease} the minimum hold.
+ * </ul>
+ *
+ * <p>A lease is handed over within a process, because each release would otherwise wake every
+ * waiting process, only for the first to lose against the local waiter. The handover still goes
+ * through the store, since each holder needs its own token.
+ */
 @NullMarked
 package dev.paddock.internal.lease;
 

@@ -2,7 +2,21 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Limits on how many loads run at once, in one process and across the fleet. */
+/**
+ * Limits on how many loads run at once, in one process and across the fleet.
+ *
+ * <p>{@code LoadGate} is the limit of one process. {@code LoadLimiter} queues loads for a {@code
+ * Permit} of a fleet-wide limit, and {@code PermitLease} reports to Redis.
+ *
+ * <p>A process keeps its fair share of permits for as long as it wants them. If each load acquired
+ * a semaphore in Redis, every permit would be idle for two round trips between loads. Each report
+ * states everything that the process holds, so the next one repairs a lost reply or record.
+ *
+ * <p>A load takes its key's lease before its permit, so that no permit is wasted on waiting for
+ * another process. A queued load can therefore hold a lease that others wait for, and reports name
+ * such keys. A queued refresh of one moves ahead in the queue. If a permit holder needs the key,
+ * the queued load releases its lease.
+ */
 @NullMarked
 package dev.paddock.internal.limit;
 

@@ -7,6 +7,10 @@
  * batching), {@code Workers} (the threads that block for others), {@code Routes} (which server has
  * a key), {@code Node} (the connections to one server), {@code JedisPubSubConnection} (the
  * connection for subscriptions).
+ *
+ * <p>A blocking hit reads on its caller's thread, because a blocking socket wakes one thread where
+ * an event loop wakes two. Connecting, retries and reads by interrupted threads go to the workers,
+ * since an interrupt would close a virtual thread's socket.
  */
 @NullMarked
 package dev.paddock.redis.jedis;

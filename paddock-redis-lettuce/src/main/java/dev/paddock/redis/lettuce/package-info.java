@@ -13,6 +13,9 @@
  * <p>On a cluster: {@code ClusterTransport} (who gets a command, and what an answer means), {@code
  * ClusterNode} (a link and a connection to each node), {@code Topology} (who is master of which
  * slot), {@code ClusterHints} (where subscriptions are).
+ *
+ * <p>{@code ConnectionGuard} closes silent connections, {@code ChannelTracker} keeps the shutdown
+ * quiet, and {@code PubSubClasses} loads the pub/sub classes ahead of the first wait.
  */
 @NullMarked
 package dev.paddock.redis.lettuce;

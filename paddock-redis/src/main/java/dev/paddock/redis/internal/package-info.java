@@ -1,6 +1,18 @@
 /**
  * Not API. The policies that all Redis clients share: URIs, checks at connect, redirects and
  * retries, topology refresh, and when to replace a connection. Socket I/O stays with each client.
+ *
+ * <ul>
+ *   <li>{@code RedisAddress} parses URIs, and {@code ServerCheck} and {@code OpenFailures} explain
+ *       a failed connect.
+ *   <li>{@code Router} redirects and retries, and {@code TopologyRefresh} follows the cluster.
+ *   <li>{@code ConnectionPolicy} decides when to reconnect, and {@code Progress} when a command
+ *       times out.
+ *   <li>{@code Subscriptions} and {@code SlotSubscriptions} keep the channels and their backoff.
+ * </ul>
+ *
+ * <p>The shared tests are parameterized by client, in {@code dev.paddock.clients} of {@code
+ * paddock-engine-tests}. Abstract suites in the testkit would become published API.
  */
 @NullMarked
 package dev.paddock.redis.internal;

@@ -24,6 +24,9 @@
  *       with {@code MarkdownTables} and {@code Chart}.
  *   <li>Between coordinator and worker: {@code Order} and {@code Report}, one line of JSON each.
  * </ul>
+ *
+ * <p>{@code KeyResult} lists the leading rows, {@code Results} merges runs for publishing, and
+ * {@code GivenServer} measures a user's own Redis.
  */
 @NullMarked
 package dev.paddock.benchmarks;

@@ -2,7 +2,18 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** What all parts of the Spring integration share. Nothing below this package is API. */
+/**
+ * What all parts of the Spring integration share. Nothing below this package is API.
+ *
+ * <ul>
+ *   <li>{@code SpringInternals} has all access to Spring's private members, and {@code
+ *       Capabilities} says what this Spring version supports.
+ *   <li>A {@code CallFrame} carries a call past the application's decorators.
+ *   <li>{@code CacheTransaction} holds what waits for a commit, and {@code CommitRevocations}
+ *       revokes leases there.
+ *   <li>{@code CacheOptions} and {@code LoadLimits} apply the properties.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal;
 

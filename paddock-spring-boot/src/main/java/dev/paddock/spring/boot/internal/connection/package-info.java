@@ -2,7 +2,19 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Reaches Redis through the application's connection factory or its settings. */
+/**
+ * Reaches Redis through the application's connection factory or its settings.
+ *
+ * <ul>
+ *   <li>{@code Interception} decides which factories and templates are plain. Advice that traces
+ *       and advice that selects a tenant's database look alike, so anything unknown counts as
+ *       intercepting: a wrong guess then costs a read, never another tenant's value.
+ *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} ends those whose reply is
+ *       lost.
+ *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} make a store of a
+ *       factory. {@code PrimaryScript} supports older versions of Lettuce.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.connection;
 

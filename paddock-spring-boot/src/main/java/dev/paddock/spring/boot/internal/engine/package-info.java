@@ -2,7 +2,14 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** The engine that coordinates the application's own caches on one connection factory. */
+/**
+ * The engine that coordinates the application's own caches on one connection factory.
+ *
+ * <p>{@code GuardedRead} reports the application's failed reads to the circuit breaker. An error
+ * handler can't be asked what it will do, so a cache's reads are rejected only once one of its
+ * callers has carried on in this outage. The probe is an EXISTS, because repeating a large read
+ * could keep a slow connection busy for good.
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.engine;
 

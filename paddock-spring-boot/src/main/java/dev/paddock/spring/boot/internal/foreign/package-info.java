@@ -2,7 +2,15 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Coordinates the loads of shared caches that are not a {@code RedisCache}. */
+/**
+ * Coordinates the loads of shared caches that are not a {@code RedisCache}.
+ *
+ * <ul>
+ *   <li>{@code ForeignCaches} selects the caches, and a {@code ForeignEntry} is one of their keys.
+ *   <li>{@code ForeignProxies} sees direct calls, {@code CacheHabits} recognizes local caches, and
+ *       {@code LeaseRevoker} handles outages.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.foreign;
 

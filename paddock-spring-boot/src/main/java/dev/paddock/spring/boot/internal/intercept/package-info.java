@@ -2,7 +2,18 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Turns the misses of annotated methods into protected loads. */
+/**
+ * Turns the misses of annotated methods into protected loads.
+ *
+ * <ul>
+ *   <li>{@code ProtectingCacheInterceptor} takes over at the miss, with a {@code CachedCall} and
+ *       its {@code MethodLoad}. {@code AsyncResults} adapts futures and publishers.
+ *   <li>{@code HookedCache} supports older Spring versions, and {@code SyncCacheOperationSource} an
+ *       application's own interceptor.
+ *   <li>{@code ProtectionSummary}, {@code CacheJudge} and {@code IdleProperties} write the startup
+ *       summary.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.intercept;
 

@@ -2,7 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Leased methods and the lock adapters. */
+/**
+ * Leased methods and the lock adapters.
+ *
+ * <p>{@code LeasedMethods} is the interceptor, {@code LeasedKey} names the lock, and {@code
+ * LeasedCall} holds it for one call.
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.lock;
 

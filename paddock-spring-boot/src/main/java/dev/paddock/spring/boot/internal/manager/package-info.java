@@ -2,7 +2,18 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Paddock's own cache manager. */
+/**
+ * Paddock's own cache manager.
+ *
+ * <ul>
+ *   <li>{@code ManagedCaches} builds each {@code SpringCache}, with the defaults from {@code
+ *       RedisCacheSettings}. A {@code CacheLoad} is one load.
+ *   <li>{@code SpringKeys} and {@code PrefixedKeys} format keys, and {@code ValueTypes} lists the
+ *       allowed classes. {@code CachedTypesProcessor} registers them for native images.
+ *   <li>{@code TransactionalReads} decides what a transaction may store, and {@code
+ *       SubscriberContexts} carries the Reactor context.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.manager;
 

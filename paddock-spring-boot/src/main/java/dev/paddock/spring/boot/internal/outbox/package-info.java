@@ -2,7 +2,17 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Records evictions in the transactional outbox. */
+/**
+ * Records evictions in the transactional outbox.
+ *
+ * <ul>
+ *   <li>{@code AdoptedOutbox} decorates the writes of adopted caches, and {@code OutboxCall}
+ *       follows an annotated method.
+ *   <li>{@code JdbcRecorder} inserts rows, and {@code TransactionStart} dates a transaction.
+ *   <li>{@code Outboxes} and {@code Relays} run a relay for each table, and {@code SpareDelivery}
+ *       bypasses a stuck connection.
+ * </ul>
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.outbox;
 

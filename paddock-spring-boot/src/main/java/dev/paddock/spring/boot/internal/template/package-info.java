@@ -2,7 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** Cache-aside on a {@code RedisTemplate}. */
+/**
+ * Cache-aside on a {@code RedisTemplate}.
+ *
+ * <p>{@code TemplateAsides} is the factory, {@code TemplateKey} reaches one value, and {@code
+ * TemplateFence} revokes leases.
+ */
 @NullMarked
 package dev.paddock.spring.boot.internal.template;
 
