@@ -155,7 +155,8 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * Returns the problems that were logged and have not ended. Never blocks.
+   * Returns the problems that were logged and have not ended. A failure counts as ended when it has
+   * not recurred for 10 seconds. Never blocks.
    *
    * @return the problems, by cache name; empty when all caches work
    */

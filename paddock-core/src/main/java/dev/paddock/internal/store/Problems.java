@@ -21,13 +21,18 @@ public final class Problems {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** After this long without a recurrence, a success on any key or shard ends a problem. */
+  /** After this long without a recurrence, a failure is over. */
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * A problem other than a store failure or a backlog also ends after this long without a
-   * recurrence.
-   */
+  /** Problems that last until their end is reported. All others are single failures. */
+  private static final Set<Kind> STATES =
+      Set.of(
+          Kind.NOTIFICATIONS_UNAVAILABLE,
+          Kind.LOAD_LIMIT_DEGRADED,
+          Kind.INVALIDATIONS_QUEUED,
+          Kind.INVALIDATIONS_OVERFLOWED);
+
+  /** A state other than a backlog also ends after this long, because its end may go unreported. */
   private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private record Id(String cache, Kind kind) {}
@@ -81,18 +86,16 @@ public final class Problems {
     return active.containsKey(new Id(cache, kind));
   }
 
+  /** An old failure is left out, but only a success logs the recovery from it. */
   public List<CacheProblem> current() {
-    active.forEach(
-        (id, last) -> {
-          if (!id.kind.isStoreFailure()
-              && id.kind != Kind.INVALIDATIONS_QUEUED
-              && env.nanoTime() - last.nanos > EXPIRY_NANOS) {
-            resolve(id.cache, id.kind, last.subject);
-          }
-        });
     List<CacheProblem> all = new ArrayList<>();
     active.forEach(
-        (id, last) -> all.add(new CacheProblem(id.cache, id.kind, message(id.kind, last.cause))));
+        (id, last) -> {
+          long lasts = STATES.contains(id.kind) ? EXPIRY_NANOS : QUIET_NANOS;
+          if (id.kind == Kind.INVALIDATIONS_QUEUED || env.nanoTime() - last.nanos < lasts) {
+            all.add(new CacheProblem(id.cache, id.kind, message(id.kind, last.cause)));
+          }
+        });
     all.sort(Comparator.comparing(CacheProblem::cache).thenComparing(CacheProblem::kind));
     return List.copyOf(all);
   }

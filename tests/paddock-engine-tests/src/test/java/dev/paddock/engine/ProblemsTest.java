@@ -88,6 +88,22 @@ final class ProblemsTest {
   }
 
   @Test
+  void failureThatDoesNotRecur_ends_althoughOnlyHitsFollow() {
+    Node a = fleet.node("a");
+    a.put("k", "v");
+    fleet.redis.setReadOnly(true);
+    a.get("secret");
+    fleet.advance(ofSeconds(1));
+    fleet.redis.setReadOnly(false);
+    assertProblem(a, Kind.WRITES_REJECTED, "primary");
+
+    a.get("k");
+    fleet.advance(ofSeconds(11));
+
+    assertThat(a.paddock.problems()).isEmpty();
+  }
+
+  @Test
   void fullStore_isLoggedOnce() {
     Node a = fleet.node("a");
     fleet.advance(ofSeconds(1));

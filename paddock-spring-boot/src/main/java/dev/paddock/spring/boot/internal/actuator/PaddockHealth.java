@@ -20,23 +20,21 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * What the health endpoint says of a {@link dev.paddock.Paddock}, in words that both lines of
- * Spring Boot know.
+ * The result of the health indicator, in a form that serves Spring Boot 3 and 4.
  *
- * <p>Without its store an application still answers, and so do all others of the fleet, or none: a
- * status that takes them out of service would turn a slow answer into none. So trouble is {@link
- * #DEGRADED}, a status that Spring Boot reports with HTTP 200 and leaves out of the aggregate. Only
- * a Paddock that is closed, whose caches throw, is out of service.
+ * <p>A Redis outage affects every instance, and each can still answer requests. Problems are
+ * therefore reported as {@link #DEGRADED}, which Spring Boot maps to HTTP 200 and leaves out of the
+ * overall status. Only a closed Paddock, whose caches throw, is out of service.
  *
  * @param status {@code UP}, {@code DEGRADED} or {@code OUT_OF_SERVICE}
- * @param details numbers, and reasons from a closed set: no address, no key, no message of an error
+ * @param details numbers and fixed reasons; never an address, a key or an error message
  */
 public record PaddockHealth(String status, Map<String, Object> details) {
   public static final String UP = "UP";
   public static final String DEGRADED = "DEGRADED";
   static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
 
-  /** Not just the last command: of a cluster that has lost one master most of them succeed. */
+  /** How long a failure counts. Most commands succeed in a cluster that has lost one primary. */
   private static final Duration RECENT = Duration.ofSeconds(10);
 
   private static final Duration OUTBOX_LAG = Duration.ofSeconds(30);
@@ -82,11 +80,6 @@ public record PaddockHealth(String status, Map<String, Object> details) {
     // A problem's message may name a server, so it is left to the log and the endpoint.
     List<Map<String, String>> problems =
         known.stream()
-            // An idle cache never learns that Redis is back, but the engine's state shows it.
-            .filter(
-                problem ->
-                    problem.kind() != CacheProblem.Kind.STORE_UNAVAILABLE
-                        || !health.status.equals(UP))
             .map(problem -> Map.of("cache", problem.cache(), "kind", problem.kind().name()))
             .distinct()
             .toList();
