@@ -20,6 +20,7 @@ module dev.paddock.core {
   exports dev.paddock.internal.client to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.claim to
+      dev.paddock.micrometer,
       dev.paddock.redis,
       dev.paddock.spring.boot;
 

@@ -74,8 +74,39 @@ public sealed interface CacheEvent {
    * @param cache the name of the cache
    * @param key the key in the store
    * @param age how long it had been stale
+   * @param afterMiss whether the call was reported as a {@link Miss} before it got this fallback
    */
-  record StaleServed(String cache, String key, Duration age) implements CacheEvent {}
+  record StaleServed(String cache, String key, Duration age, boolean afterMiss)
+      implements CacheEvent {
+    /**
+     * Creates the event of a call that did not miss.
+     *
+     * @param cache the name of the cache
+     * @param key the key in the store
+     * @param age how long it had been stale
+     */
+    public StaleServed(String cache, String key, Duration age) {
+      this(cache, key, age, false);
+    }
+  }
+
+  /**
+   * A caller that had missed got the result of another caller's load, from this process or another.
+   *
+   * @param cache the name of the cache
+   * @param key the full key in the store
+   * @param waited whether it had to wait, which {@link WaitEnded} reports too
+   */
+  record LoadAvoided(String cache, String key, boolean waited) implements CacheEvent {}
+
+  /**
+   * A load that began while callers could still use the old value has returned. It follows that
+   * load's {@link LoadEnded}.
+   *
+   * @param cache the name of the cache
+   * @param key the full key in the store
+   */
+  record Refreshed(String cache, String key) implements CacheEvent {}
 
   /**
    * A stored value counted as a miss because it could not be decoded. It was corrupt or written by
@@ -230,7 +261,9 @@ public sealed interface CacheEvent {
      * The load exceeded {@code maxLoadTime}, or the {@link Paddock} was closed. The loader may
      * still be running.
      */
-    ABANDONED
+    ABANDONED,
+    /** The caller read the key again and found a value, so its method did not run. */
+    AVOIDED
   }
 
   /**

@@ -92,7 +92,7 @@ public final class HotKeys implements PaddockListener {
 
   @Override
   public void onEvent(CacheEvent event) {
-    if (event instanceof CacheEvent.LoadEnded ended) {
+    if (event instanceof CacheEvent.LoadEnded ended && ended.end() != CacheEvent.LoadEnd.AVOIDED) {
       Counts of = of(event);
       of.loads.increment();
       of.loadNanos.add(ended.duration().toNanos());

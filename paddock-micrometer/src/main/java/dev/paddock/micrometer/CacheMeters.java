@@ -15,42 +15,28 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** The meters of one cache, all registered at once: an event then finds its meter in a field. */
 final class CacheMeters {
   /** What {@link CacheEvent.StoreFailed} names, and a last one for what a later core may add. */
   private static final String[] OPERATIONS = {
-    "get",
-    "mget",
-    "get_or_acquire",
-    "fill",
-    "put",
-    "invalidate",
-    "expire",
-    "extend",
-    "release",
-    "raise",
-    "keep_marker",
-    "read_marker",
-    "read_tag_log",
-    Meters.OTHER
+    "get", "get_or_acquire", "fill", "put", "invalidate", "extend", "release", Meters.OTHER
   };
 
   private static final double[] PARTS = {0.1, 0.25, 0.5, 0.75, 0.9, 1, 1.5, 2, 5, 10};
 
+  private final Meters meters;
+  private volatile @Nullable OwnCacheMeters own;
   private final SpringCounters spring;
 
   private final Counter hits;
-  private final Counter negativeHits;
-  private final Counter nearHits;
   private final Counter misses;
-  private final Counter staleReads;
-  private final Counter outageReads;
-  private final Timer staleAge;
   private final Counter unreadable;
-  private final Counter outdated;
 
   private final Counter granted;
   private final Counter grantedAgain;
@@ -68,7 +54,9 @@ final class CacheMeters {
   private final Counter loadsLeased;
   private final Counter loadsUnleased;
   private final AtomicInteger loadsActive = new AtomicInteger();
-  private final Map<LoadEnd, Timer> loads;
+  private final Map<LoadEnd, Timer> loads = new EnumMap<>(LoadEnd.class);
+  private final Counter loadsAvoided;
+  private final Counter refreshes;
   private final Counter loadsRefused;
   private final Counter duplicatesLate;
   private final Counter duplicatesSuperseded;
@@ -79,38 +67,25 @@ final class CacheMeters {
   private final Counter notStored;
 
   private final Map<WaitEnd, Timer> waits;
-  private final Map<Degraded.How, Counter> degraded;
+  private final Counter degradedFailed;
+  private final Counter degradedLoad;
   private final Map<ExtraLoad.Cause, Counter> extraLoads;
   private final Counter overloads;
 
-  private final Counter invalidatedHard;
-  private final Counter invalidatedSoft;
-  private final Counter invalidatedTag;
-  private final Counter cleared;
-  private final Counter markersLost;
   private final Counter queued;
   private final Counter replayed;
   private final Counter overflowed;
   private final Map<String, Counter> failures;
   private final Map<String, Counter> unknowns;
 
-  CacheMeters(Meters all, String cache, SpringCounters spring) {
+  CacheMeters(Meters all, String cache, SpringCounters spring, boolean adopted) {
     this.spring = spring;
     Meters meters = all.with("cache", cache);
 
-    String read = "paddock.read";
-    String aboutRead = "Cache reads, by result";
-    hits = meters.counter(read, aboutRead, "result", "hit");
-    negativeHits = meters.counter(read, aboutRead, "result", "negative");
-    nearHits = meters.counter(read, aboutRead, "result", "near");
-    misses = meters.counter(read, aboutRead, "result", "miss");
-    staleReads = meters.counter(read, aboutRead, "result", "stale");
-    outageReads = meters.counter(read, aboutRead, "result", "outage");
-    staleAge = meters.timer("paddock.stale.age", "How long served values had been stale");
+    this.meters = meters;
+    hits = read(meters, "hit");
+    misses = read(meters, "miss");
     unreadable = meters.counter("paddock.unreadable", "Stored entries that could not be used");
-    outdated =
-        meters.counter(
-            "paddock.outdated", "Stored entries outdated by a tag, or by clearing the cache");
 
     String lease = "paddock.fill.lease";
     String aboutLease = "Requests for fill leases, by outcome";
@@ -143,10 +118,12 @@ final class CacheMeters {
     loadsLeased = meters.counter(started, aboutStarted, "leased", "true");
     loadsUnleased = meters.counter(started, aboutStarted, "leased", "false");
     meters.gauge("paddock.load.active", "Loads in progress in this process", loadsActive);
-    loads =
-        Meters.perValue(
-            LoadEnd.class,
-            end -> meters.timer("paddock.load", "Loads, by how they ended", "end", end));
+    for (LoadEnd end : EnumSet.complementOf(EnumSet.of(LoadEnd.AVOIDED))) {
+      loads.put(end, meters.timer("paddock.load", "Loads, by how they ended", "end", end));
+    }
+    loadsAvoided =
+        meters.counter("paddock.load.avoided", "Misses answered by another caller's load");
+    refreshes = meters.counter("paddock.refresh", "Loads that renewed a value still in use");
     loadsRefused = meters.counter("paddock.load.refused", "Loads rejected by a concurrency limit");
     String duplicate = "paddock.load.duplicate";
     String aboutDuplicate = "Loads known to have overlapped another load of the same key";
@@ -170,12 +147,8 @@ final class CacheMeters {
             end ->
                 meters.timer(
                     "paddock.wait", "Time spent waiting for another caller's load", "end", end));
-    degraded =
-        Meters.perValue(
-            Degraded.How.class,
-            how ->
-                meters.counter(
-                    "paddock.degraded", "Calls that got a degraded result, by kind", "how", how));
+    degradedFailed = degraded(meters, Degraded.How.FAILED);
+    degradedLoad = degraded(meters, Degraded.How.LOAD);
     extraLoads =
         Meters.perValue(
             ExtraLoad.Cause.class,
@@ -190,56 +163,58 @@ final class CacheMeters {
             "paddock.source.overloads",
             "Times that a key's source was taken for overloaded, and given one load at a time");
 
-    String invalidation = "paddock.invalidation";
-    String aboutInvalidation =
-        "Keys invalidated (hard) or made stale (soft), tags invalidated (tag), and the cache cleared"
-            + " (all) by this process";
-    invalidatedHard = meters.counter(invalidation, aboutInvalidation, "kind", "hard");
-    invalidatedSoft = meters.counter(invalidation, aboutInvalidation, "kind", "soft");
-    invalidatedTag = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
-    cleared = meters.counter(invalidation, aboutInvalidation, "kind", "all");
-    markersLost =
-        meters.counter("paddock.marker.lost", "Misses caused by a lost tag or cache marker");
     String replay = "paddock.invalidation.replay";
     String aboutReplay = "Failed invalidations, by what became of them";
     queued = meters.counter(replay, aboutReplay, "outcome", "queued");
     replayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
     overflowed = meters.counter(replay, aboutReplay, "outcome", "overflow");
-    String failed = "paddock.store.failed";
-    String aboutFailed = "Commands that failed, or had no answer in time (unknown)";
-    Meters surelyFailed = meters.with("outcome", "failed");
-    Meters perhapsDone = meters.with("outcome", "unknown");
-    failures =
-        Meters.perName(
-            OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
-    unknowns =
-        Meters.perName(OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
+    failures = failures(meters, "failed", OPERATIONS);
+    unknowns = failures(meters, "unknown", OPERATIONS);
+    if (!adopted) {
+      var unused = own();
+    }
+  }
+
+  static Counter read(Meters meters, String result) {
+    return meters.counter("paddock.read", "Cache reads, by result", "result", result);
+  }
+
+  static Counter degraded(Meters meters, Degraded.How how) {
+    return meters.counter(
+        "paddock.degraded", "Calls that got a degraded result, by kind", "how", how);
+  }
+
+  static Map<String, Counter> failures(Meters meters, String outcome, String[] operations) {
+    String about = "Commands that failed, or had no answer in time (unknown)";
+    Meters ended = meters.with("outcome", outcome);
+    return Meters.perName(
+        operations, op -> ended.counter("paddock.store.failed", about, "operation", op));
+  }
+
+  /**
+   * One of Paddock's own caches may share an adopted cache's name. Registering twice is harmless.
+   */
+  private OwnCacheMeters own() {
+    OwnCacheMeters known = own;
+    if (known == null) {
+      known = new OwnCacheMeters(meters, spring);
+      own = known;
+    }
+    return known;
   }
 
   /** Counts an event; what is most frequent comes first. */
   void count(CacheEvent event) {
-    if (event instanceof CacheEvent.Hit hit) {
-      (hit.negative() ? negativeHits : hits).increment();
-      spring.hit();
-    } else if (event instanceof CacheEvent.NearHit) {
-      nearHits.increment();
+    if (event instanceof CacheEvent.Hit hit && !hit.negative()) {
+      hits.increment();
       spring.hit();
     } else if (event instanceof CacheEvent.Miss) {
       misses.increment();
       spring.miss();
-    } else if (event instanceof CacheEvent.StaleServed stale) {
-      staleReads.increment();
-      staleAge.record(stale.age());
-      spring.hit();
+    } else if (event instanceof CacheEvent.NearHit) {
+      own().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
       Meters.of(waits, wait.end()).record(wait.duration());
-    } else if (event instanceof CacheEvent.OutageServed) {
-      outageReads.increment();
-      spring.hit();
-    } else if (event instanceof CacheEvent.Unreadable) {
-      unreadable.increment();
-    } else if (event instanceof CacheEvent.Outdated) {
-      outdated.increment();
     } else if (!countLoad(event) && !countLease(event)) {
       countRest(event);
     }
@@ -251,7 +226,13 @@ final class CacheMeters {
       loadsActive.incrementAndGet();
     } else if (event instanceof CacheEvent.LoadEnded ended) {
       loadsActive.decrementAndGet();
-      Meters.of(loads, ended.end()).record(ended.duration());
+      if (ended.end() != LoadEnd.AVOIDED) {
+        Meters.of(loads, ended.end()).record(ended.duration());
+      }
+    } else if (event instanceof CacheEvent.LoadAvoided) {
+      loadsAvoided.increment();
+    } else if (event instanceof CacheEvent.Refreshed) {
+      refreshes.increment();
     } else if (event instanceof CacheEvent.LoadRefused) {
       loadsRefused.increment();
     } else if (event instanceof CacheEvent.FillEnded fill) {
@@ -305,32 +286,29 @@ final class CacheMeters {
   }
 
   private void countRest(CacheEvent event) {
-    if (event instanceof CacheEvent.Degraded how) {
-      Meters.of(degraded, how.how()).increment();
+    if (event instanceof Degraded how && how.how() == Degraded.How.FAILED) {
+      degradedFailed.increment();
+    } else if (event instanceof Degraded how && how.how() == Degraded.How.LOAD) {
+      degradedLoad.increment();
+    } else if (event instanceof CacheEvent.Unreadable) {
+      unreadable.increment();
     } else if (event instanceof ExtraLoad extra) {
       Meters.of(extraLoads, extra.cause()).increment();
     } else if (event instanceof CacheEvent.SourceOverloaded) {
       overloads.increment();
-    } else if (event instanceof CacheEvent.Invalidated invalidated) {
-      (invalidated.hard() ? invalidatedHard : invalidatedSoft).increment();
-      if (invalidated.hard()) {
-        spring.removal();
-      }
-    } else if (event instanceof CacheEvent.TagInvalidated by) {
-      (by.tag() == null ? cleared : invalidatedTag).increment();
-    } else if (event instanceof CacheEvent.StoreFailed failed) {
+    } else if (event instanceof CacheEvent.StoreFailed failed && !OwnCacheMeters.counts(failed)) {
       Meters.named(failed.error().mayHaveHappened() ? unknowns : failures, failed.operation())
           .increment();
     } else if (event instanceof CacheEvent.RefreshTooEarly) {
       refreshTooEarly.increment();
-    } else if (event instanceof CacheEvent.MarkerLost) {
-      markersLost.increment();
     } else if (event instanceof CacheEvent.InvalidationQueued) {
       queued.increment();
     } else if (event instanceof CacheEvent.InvalidationReplayed) {
       replayed.increment();
     } else if (event instanceof CacheEvent.InvalidationOverflow) {
       overflowed.increment();
+    } else {
+      own().count(event);
     }
   }
 }

@@ -56,7 +56,10 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private final @Nullable Function<? super String, String> leaseTag;
   private final ConcurrentHashMap<String, CacheMeters> caches = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<String, LeaseMeters> leases = new ConcurrentHashMap<>();
+
+  /** Stands in for the state while no Paddock is monitored. */
   private final AtomicInteger open = new AtomicInteger();
+
   private final Counter opened;
 
   private PaddockMetrics(Builder builder) {
@@ -66,7 +69,11 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     state = new StateMeters(meters);
     cacheManager = builder.springNames ? builder.managerOrUsual() : null;
     leaseTag = builder.leaseTag;
-    meters.gauge("paddock.breaker.open", "Open circuit breakers; each shard has one", open);
+    meters.gauge(
+        "paddock.breaker.open",
+        "Open circuit breakers; each shard has one",
+        null,
+        () -> state.openBreakers().orElseGet(open::get));
     opened = meters.counter("paddock.breaker.opened", "How often a circuit breaker opened");
     builder.caches.forEach(this::of);
   }
@@ -92,7 +99,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   }
 
   /**
-   * Adds gauges of queued invalidations and load limits, also for caches that are built later.
+   * Adds gauges of queued invalidations and load limits, also for caches that are built later. From
+   * then on, the gauge of open circuit breakers shows the state of the monitored Paddocks.
    *
    * @param paddock a Paddock that has this listener
    */
@@ -148,7 +156,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
         cache,
         cacheManager == null
             ? SpringCounters.off(cache)
-            : new SpringCounters(registry, tags, cacheManager, cache));
+            : new SpringCounters(registry, tags, cacheManager, cache),
+        state.isAdopted(cache));
   }
 
   private LeaseMeters ofLease(String name) {

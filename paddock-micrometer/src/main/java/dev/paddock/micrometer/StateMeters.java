@@ -6,7 +6,9 @@ package dev.paddock.micrometer;
 
 import dev.paddock.LoadLimitState;
 import dev.paddock.Paddock;
+import dev.paddock.internal.claim.RawValues;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToIntFunction;
@@ -36,6 +38,26 @@ final class StateMeters {
     if (!seen.contains(cache) && seen.add(cache)) {
       sources.keySet().forEach(this::register);
     }
+  }
+
+  /**
+   * Empty if no Paddock is monitored. A closed one keeps its last state, which no longer counts.
+   */
+  OptionalInt openBreakers() {
+    return sources.keySet().stream()
+        .map(Paddock::state)
+        .mapToInt(state -> state.open() ? state.silentShards() : 0)
+        .reduce(Integer::sum);
+  }
+
+  /** Whether the application, not Paddock, reads and encodes the values of a monitored cache. */
+  boolean isAdopted(String name) {
+    return sources.keySet().stream()
+        .flatMap(paddock -> paddock.caches().stream())
+        .anyMatch(
+            cache ->
+                cache.name().equals(name)
+                    && cache.configuration().keyFormat() instanceof RawValues);
   }
 
   private void register(Paddock paddock) {

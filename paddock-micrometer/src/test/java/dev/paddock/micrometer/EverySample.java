@@ -39,6 +39,9 @@ final class EverySample {
     all.add(new CacheEvent.NearHit(c, KEY));
     all.add(new CacheEvent.Miss(c, KEY));
     all.add(new CacheEvent.StaleServed(c, KEY, TIME));
+    all.add(new CacheEvent.StaleServed(c, KEY, Duration.ZERO, true));
+    all.add(new CacheEvent.LoadAvoided(c, KEY, true));
+    all.add(new CacheEvent.Refreshed(c, KEY));
     all.add(new CacheEvent.Unreadable(c, KEY, "foreign bytes"));
     all.add(new CacheEvent.Outdated(c, KEY));
     all.add(new CacheEvent.MarkerLost(c, KEY));
@@ -84,6 +87,7 @@ final class EverySample {
     all.add(new CacheEvent.TagInvalidated(c, KEY, "red"));
     all.add(new CacheEvent.TagInvalidated(c, KEY, null));
     all.add(new CacheEvent.StoreFailed(c, KEY, "GET", error(false)));
+    all.add(new CacheEvent.StoreFailed(c, KEY, "RAISE", error(false)));
     all.add(new CacheEvent.StoreFailed(c, KEY, "FILL", error(true)));
     all.add(new CacheEvent.StoreFailed(c, KEY, "NEVER_HEARD_OF", error(false)));
     return all;

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.LeaseEvent;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.testkit.InMemoryPaddock;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
@@ -101,6 +104,9 @@ final class PaddockMetricsTest {
             "NearHit [cache.gets result=hit, paddock.read result=near]",
             "Miss [cache.gets result=miss, paddock.read result=miss]",
             "StaleServed [cache.gets result=hit, paddock.read result=stale, paddock.stale.age]",
+            "StaleServed [paddock.stale.age]",
+            "LoadAvoided [paddock.load.avoided]",
+            "Refreshed [paddock.refresh]",
             "Unreadable [paddock.unreadable]",
             "Outdated [paddock.outdated]",
             "MarkerLost [paddock.marker.lost]",
@@ -129,6 +135,8 @@ final class PaddockMetricsTest {
             "LoadEnded [paddock.load end=interrupted, paddock.load.active]",
             "LoadStarted [paddock.load.active, paddock.load.started leased=true]",
             "LoadEnded [paddock.load end=abandoned, paddock.load.active]",
+            "LoadStarted [paddock.load.active, paddock.load.started leased=true]",
+            "LoadEnded [paddock.load.active]",
             "FillEnded [cache.puts, paddock.fill outcome=stored]",
             "FillEnded [cache.puts, paddock.fill outcome=stored_late, paddock.load.duplicate"
                 + " reason=late]",
@@ -156,6 +164,7 @@ final class PaddockMetricsTest {
             "TagInvalidated [paddock.invalidation kind=tag]",
             "TagInvalidated [paddock.invalidation kind=all]",
             "StoreFailed [paddock.store.failed operation=get outcome=failed]",
+            "StoreFailed [paddock.store.failed operation=raise outcome=failed]",
             "StoreFailed [paddock.store.failed operation=fill outcome=unknown]",
             "StoreFailed [paddock.store.failed operation=other outcome=failed]");
   }
@@ -251,6 +260,36 @@ final class PaddockMetricsTest {
     metrics.onEvent(new CacheEvent.BreakerChanged("d", "l", false));
     assertThat(registry.get("paddock.breaker.open").gauge().value()).isEqualTo(1);
     assertThat(count("paddock.breaker.opened")).isEqualTo(2);
+  }
+
+  @Test
+  void breakerGauge_ofAMonitoredPaddock_showsItsState_whateverTheEventsSaid() {
+    PaddockMetrics metrics = PaddockMetrics.of(registry);
+    Gauge open = registry.get("paddock.breaker.open").gauge();
+    try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
+      metrics.monitor(fleet.paddock());
+      metrics.onEvent(new CacheEvent.BreakerChanged("c", "k", true));
+
+      assertThat(open.value()).isZero();
+    }
+    assertThat(open.value()).isZero();
+  }
+
+  @Test
+  void adoptedCache_hasNoMetersOfFeaturesThatItLacks_untilAnEventNeedsOne() {
+    PaddockMetrics metrics = PaddockMetrics.of(registry);
+    try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
+      metrics.monitor(fleet.paddock());
+      RawValues.build(fleet.paddock().cache("posts", RawValues.INSTANCE));
+
+      metrics.onEvent(new CacheEvent.Miss("posts", "k"));
+
+      assertThat(figures().keySet())
+          .contains("paddock.read result=hit", "paddock.load.avoided", "paddock.wait end=failed")
+          .noneMatch(id -> id.matches(".*(stale|near|marker|outdated|kind=|fallback).*"));
+      assertThat(changedBy(metrics, new CacheEvent.NearHit("posts", "k")))
+          .containsKey("paddock.read result=near");
+    }
   }
 
   @Test

@@ -148,6 +148,14 @@ final class ShippedFilesTest {
   }
 
   @Test
+  void dashboard_opensWithLoadsAvoided_andNeedsNoneOfSpringsMeters() throws IOException {
+    List<String> asked = ofTheDashboard();
+
+    assertThat(asked.get(0)).contains("paddock_load_avoided_total");
+    assertThat(asked).noneMatch(expression -> expression.matches("(?s).*\\bcache_[a-z].*"));
+  }
+
+  @Test
   void alerts_askOnlyForWhatIsScraped() throws IOException {
     List<Map<String, Object>> rules = rules();
     assertThat(rules).hasSizeGreaterThan(8);
@@ -169,7 +177,7 @@ final class ShippedFilesTest {
     Set<String> scraped = new TreeSet<>();
     samples.keySet().forEach(name -> scraped.add(family(name)));
     // The Spring names say the same as what is shown beside them.
-    scraped.removeAll(Set.of("cache_puts", "cache_removals"));
+    scraped.removeAll(Set.of("cache_gets", "cache_puts", "cache_removals"));
     assertThat(shown).isEqualTo(scraped);
   }
 

@@ -17,6 +17,7 @@ import dev.paddock.internal.entry.NearCache;
 import dev.paddock.internal.limit.LoadGate;
 import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.Call;
+import dev.paddock.internal.load.ClaimCall;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.ReadCallbacks;
 import dev.paddock.internal.store.CacheEvents;
@@ -108,9 +109,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       } else {
         flights.loadDirectly(call, loader);
       }
-    } else if (loader != null
-        && (call.forced || call.options.isMissExpected() || flights.isMissKnown(call.storeKey))) {
+    } else if (loader != null && (call.forced || call.options.isMissExpected())) {
       flights.enter(List.of(call), false);
+    } else if (loader != null && flights.isMissKnown(call.storeKey)) {
+      miss(call);
     } else {
       return false;
     }
@@ -189,7 +191,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       if (call.isGone()) {
         continue;
       }
-      events.miss(call.storeKey);
+      reportMiss(call);
       if (call.loader == null) {
         call.answer(missing());
       } else {
@@ -201,8 +203,15 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     }
   }
 
+  private void reportMiss(Call<K, V> call) {
+    if (!call.missed && !(call instanceof ClaimCall)) {
+      call.missed = true;
+      events.miss(call.storeKey);
+    }
+  }
+
   private void miss(Call<K, V> call) {
-    events.miss(call.storeKey);
+    reportMiss(call);
     if (call.loader == null) {
       call.answerHere(missing());
     } else {
@@ -357,7 +366,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       }
       answer = new Lookup<>(Lookup.State.PRESENT, value, false);
     }
-    events.hit(call.storeKey, entry.negative());
+    if (!call.reportShare(events)) {
+      events.hit(call.storeKey, entry.negative());
+    }
     flights.waiting.recent.forget(call.storeKey);
     if (near != null) {
 
@@ -380,7 +391,9 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     events.staleServed(
-        call.storeKey, Duration.ofMillis(Math.max(0, nowMillis - entry.softExpiryMillis())));
+        call.storeKey,
+        Duration.ofMillis(Math.max(0, nowMillis - entry.softExpiryMillis())),
+        call.missed);
     call.answerHere(new Lookup<>(Lookup.State.PRESENT, value, true));
     return true;
   }

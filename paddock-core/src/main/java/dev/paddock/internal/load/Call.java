@@ -13,6 +13,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
@@ -117,6 +118,12 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** How many loads without a lease were overdue while it waited. */
   int hedgesWithoutLease;
 
+  /** Has been reported as a miss, which is the only read that it counts as. */
+  public volatile boolean missed;
+
+  /** Has waited for a load or a permit. */
+  public volatile boolean waited;
+
   /** Whether its loader has been chosen to run. */
   volatile boolean loads;
 
@@ -150,6 +157,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
             : nested ? LoadStack.permits() : List.of();
+  }
+
+  /** Notes that it gets a fresh value. Returns false if that is a hit, not an avoided load. */
+  public boolean reportShare(CacheEvents events) {
+    // The caller of a claim has reported its own read, and may have no use for the value.
+    boolean claims = this instanceof ClaimCall;
+    if (!claims && (missed || waited)) {
+      events.loadAvoided(storeKey, waited);
+    }
+    return claims || missed || waited;
   }
 
   public Claimant claimant() {

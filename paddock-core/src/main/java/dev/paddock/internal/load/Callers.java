@@ -145,6 +145,7 @@ final class Callers<K, V> {
     if (call.waitingSinceNanos != Call.NOT_WAITING) {
       return;
     }
+    call.waited = true;
     call.waits();
     call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();

@@ -278,6 +278,7 @@ public final class FlightTable<K, V> {
 
   void share(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
     if (!cache.config().copyValues() || loaded.value() == null) {
+      call.reportShare(cache.events());
       call.answer(LoadedValue.lookup(loaded.value()));
       return;
     }
@@ -288,6 +289,7 @@ public final class FlightTable<K, V> {
           if (copy == null) {
             ifNotCopied.run();
           } else {
+            call.reportShare(cache.events());
             call.answerHere(LoadedValue.lookup(copy));
           }
         });

@@ -57,6 +57,11 @@ public final class GrantedLoad<K, V> implements Grant {
     return attempt.isCurrent() || attempt.flight.isJoinable();
   }
 
+  /** Notes that its caller has found a value, and will not run its method. */
+  public void avoided() {
+    attempt.avoided = true;
+  }
+
   /** Fences the other loads of its key in this process. */
   public void detachOthers() {
     attempt.flight.detachOthers();

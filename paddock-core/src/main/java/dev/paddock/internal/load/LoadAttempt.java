@@ -71,6 +71,11 @@ final class LoadAttempt<K, V> {
   @Nullable Call<K, V> sponsor;
 
   @Nullable LoadPermits<K, V> permits;
+
+  /** Whether its caller has found a value instead of running its method. */
+  volatile boolean avoided;
+
+  private boolean inBackground;
   private @Nullable LoadRun<K, V> run;
   private boolean endReported;
   private long loadNanos;
@@ -138,6 +143,7 @@ final class LoadAttempt<K, V> {
         return true;
       }
     }
+    inBackground = true;
     return background != null && runOnExecutor(background.call, background.loader, onEnd);
   }
 
@@ -220,7 +226,11 @@ final class LoadAttempt<K, V> {
     if (!endReported) {
       endReported = true;
       loadNanos = elapsedNanos();
-      cache.events().loadEnded(key, Duration.ofNanos(loadNanos), end);
+      cache.events().loadEnded(key, Duration.ofNanos(loadNanos), avoided ? LoadEnd.AVOIDED : end);
+      if ((end == LoadEnd.LOADED || end == LoadEnd.ABSENT)
+          && (inBackground || requireNonNull(sponsor).refreshing)) {
+        cache.events().refreshed(key);
+      }
     }
   }
 

@@ -46,6 +46,18 @@ public final class CacheEvents {
     }
   }
 
+  public void loadAvoided(StoreKey key, boolean waited) {
+    if (events.on()) {
+      events.emit(new CacheEvent.LoadAvoided(cache, key.toString(), waited));
+    }
+  }
+
+  public void refreshed(StoreKey key) {
+    if (events.on()) {
+      events.emit(new CacheEvent.Refreshed(cache, key.toString()));
+    }
+  }
+
   public void outdated(StoreKey key) {
     if (events.on()) {
       events.emit(new CacheEvent.Outdated(cache, key.toString()));
@@ -58,9 +70,9 @@ public final class CacheEvents {
     }
   }
 
-  public void staleServed(StoreKey key, Duration age) {
+  public void staleServed(StoreKey key, Duration age, boolean afterMiss) {
     if (events.on()) {
-      events.emit(new CacheEvent.StaleServed(cache, key.toString(), age));
+      events.emit(new CacheEvent.StaleServed(cache, key.toString(), age, afterMiss));
     }
   }
 

@@ -13,6 +13,7 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -54,7 +55,14 @@ final class AdoptedGoldenFilesIT {
 
   @Test
   void metersAndJsonFields_areKept() throws Exception {
-    release.assertNamesKept("adopted-meters.txt", PublicNames.meters(application));
+    // These were always zero for an adopted cache. GoldenFilesIT checks them for Paddock's own.
+    Pattern ownCachesOnly =
+        Pattern.compile(
+            "^paddock\\.(stale\\.age|outdated|marker\\.lost|invalidation) "
+                + "| result=(near|negative|outage|stale)$| how=(fallback|stale)$"
+                + "| operation=(mget|expire|raise|keep_marker|read_marker|read_tag_log)$");
+    release.assertNamesKept(
+        "adopted-meters.txt", PublicNames.meters(application), ownCachesOnly.asPredicate());
     release.assertNamesKept("adopted-json-fields.txt", PublicNames.jsonFields(application));
   }
 

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -44,7 +45,13 @@ enum Release {
   }
 
   void assertNamesKept(String file, Set<String> current) throws IOException {
-    List<String> released = Files.readAllLines(file(file));
+    assertNamesKept(file, current, name -> false);
+  }
+
+  void assertNamesKept(String file, Set<String> current, Predicate<String> exempt)
+      throws IOException {
+    List<String> released =
+        Files.readAllLines(file(file)).stream().filter(exempt.negate()).toList();
     assertThat(released).isNotEmpty();
     assertThat(released.stream().filter(name -> !current.contains(name)))
         .as("names in %s that no longer exist", file(file))

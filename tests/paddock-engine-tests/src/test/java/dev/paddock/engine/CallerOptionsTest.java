@@ -11,7 +11,6 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
-import dev.paddock.CacheEvent;
 import dev.paddock.Codecs;
 import dev.paddock.LoadContext;
 import dev.paddock.LoadFailedException;
@@ -190,6 +189,6 @@ final class CallerOptionsTest {
     fleet.advance(ofSeconds(1));
     assertThat(late).extracting(Answer::value).containsOnly("v1");
     assertThat(fleet.source.loads).isEqualTo(2);
-    assertThat(a.events(CacheEvent.Miss.class)).hasSize(1);
+    assertThat(fleet.redis.commandCounts()).containsEntry("GET", 1L);
   }
 }

@@ -109,7 +109,7 @@ final class WaitingTest {
     fleet.advance(Fleet.LOAD);
     assertThat(waiter.value()).isEqualTo("v1");
     assertThat(waiter.took()).isLessThanOrEqualTo(Fleet.LOAD);
-    assertThat(b.events(CacheEvent.Hit.class)).hasSize(1);
+    assertThat(b.events(CacheEvent.LoadAvoided.class)).hasSize(1);
   }
 
   @Test
