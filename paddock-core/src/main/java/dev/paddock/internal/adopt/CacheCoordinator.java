@@ -10,10 +10,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CallOptions;
 import dev.paddock.Otherwise;
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.claim.Writes;
@@ -27,7 +29,9 @@ import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -43,6 +47,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final BooleanSupplier enabled;
   private final @Nullable AdoptedRefreshes refreshes;
   private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
+  private final Set<Claim> unanswered = ConcurrentHashMap.newKeySet();
+  private final Observation observation;
+  private volatile @Nullable Bypass bypass;
   private volatile boolean readsFail;
 
   public CacheCoordinator(
@@ -54,6 +61,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.flights = flights;
     this.options = options.expectMiss();
     this.enabled = enabled;
+    this.observation = new Observation(() -> cache.engine().env().nanoTime());
     this.refreshes =
         cache.early().isOn() && cache.config().keyFormat() instanceof RawValues
             ? new AdoptedRefreshes(cache.engine(), cache.config(), this::refresh)
@@ -139,6 +147,24 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
+  public @Nullable Bypass bypass() {
+    return bypass;
+  }
+
+  @Override
+  public void setBypass(@Nullable Bypass next) {
+    bypass = next;
+    if (next != null) {
+      unanswered.forEach(claim -> claim.answer().complete(new Claim.Unstored(null)));
+    }
+  }
+
+  @Override
+  public Observation observation() {
+    return observation;
+  }
+
+  @Override
   public void reservePermits() {
     flights.reservePermits();
   }
@@ -167,6 +193,13 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private boolean admit(ClaimCall<K, V> call) {
+    // In this order, either the claim sees the switch or the switch sees the claim.
+    unanswered.add(call);
+    var unused = call.answer().whenComplete((answer, failure) -> unanswered.remove(call));
+    if (bypass != null) {
+      call.answer().complete(new Claim.Unstored(null));
+      return false;
+    }
     return call.blocks() || cache.engine().admit(cache.config().name(), call.answer(), 1);
   }
 

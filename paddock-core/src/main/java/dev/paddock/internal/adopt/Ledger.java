@@ -25,6 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -326,6 +327,19 @@ final class Ledger {
                     write -> write.isPut && write.guard != Guard.NONE && clear.matches(write.key))
                 .map(write -> write.key)
                 .toList());
+  }
+
+  boolean hasBackgroundPut(KeyRange range) {
+    Predicate<KeyRange> covered = range.isPattern() ? range.matcher() : range::equals;
+    return locked(
+        () ->
+            (range.isPattern() ? keys.values().stream() : Stream.ofNullable(keys.get(range)))
+                .anyMatch(
+                    write ->
+                        write.isPut
+                            && write.guard != Guard.NONE
+                            && !write.attempt.isDone()
+                            && covered.test(write.key)));
   }
 
   @Nullable Clear queuedClear(KeyRange range) {

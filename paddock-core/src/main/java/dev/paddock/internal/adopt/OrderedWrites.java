@@ -358,6 +358,11 @@ final class OrderedWrites implements Writes {
   }
 
   @Override
+  public boolean hasBackgroundPut(KeyRange range) {
+    return !ledger.isEmpty() && ledger.hasBackgroundPut(range);
+  }
+
+  @Override
   public @Nullable Pending pending(byte[] bytes) {
     if (isIdle()) {
       return null;

@@ -82,6 +82,18 @@ public interface Coordinator {
 
   Writes writes();
 
+  /** Returns null while the cache is protected. */
+  @Nullable Bypass bypass();
+
+  /**
+   * Switches protection off, or with null back on. While it is off, every claim is answered with
+   * {@link Claim.Unstored}, including those that are waiting. Loads in progress finish.
+   */
+  void setBypass(@Nullable Bypass bypass);
+
+  /** The counts of all times during which the cache was observed. */
+  Observation observation();
+
   /** Runs what must not run on a thread of the store. After closing, it uses the calling thread. */
   Executor executor();
 }

@@ -76,6 +76,9 @@ public interface Writes {
   /** Whether no read has anything to wait for. */
   boolean isIdle();
 
+  /** Whether a background put within a range is unconfirmed, so that a write could overtake it. */
+  boolean hasBackgroundPut(KeyRange range);
+
   Write begin(Change change);
 
   /**

@@ -20,6 +20,7 @@ import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.Interception;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.ForeignManagerProcessor;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import dev.paddock.spring.boot.internal.intercept.Protection;
@@ -142,8 +143,14 @@ public final class PaddockAutoConfiguration {
     return new Interception(beans, properties.getTrustedAdvice());
   }
 
+  @Bean
+  ProtectionSwitch paddockSwitch(PaddockProperties properties, Environment environment) {
+    return new ProtectionSwitch(properties, environment);
+  }
+
   @Bean(Protection.BEAN_NAME)
   Protection paddockProtection(
+      ProtectionSwitch modes,
       Interception interception,
       ConfigurableListableBeanFactory beans,
       PaddockProperties properties,
@@ -157,6 +164,7 @@ public final class PaddockAutoConfiguration {
                 new AdoptedStore(
                     route,
                     properties,
+                    modes,
                     builder(properties, listeners, customizers),
                     listeners.orderedStream().toList(),
                     LoadLimits.hasPool(beans)));

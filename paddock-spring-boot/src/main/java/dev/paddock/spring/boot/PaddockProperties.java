@@ -51,6 +51,12 @@ public final class PaddockProperties {
   /** Fail at startup if Redis is unreachable: false by default. */
   private boolean requireRedis;
 
+  /** How often the report of all caches is logged: 1s or more, never by default. */
+  private @Nullable Duration reportInterval;
+
+  /** Let the actuator endpoint switch protection: false by default. */
+  private boolean allowEndpointSwitch;
+
   /**
    * Advice classes and subclasses of a Redis connection factory or template that change no server,
    * database, key or value: none by default.
@@ -121,6 +127,31 @@ public final class PaddockProperties {
   /** Sets {@code require-redis}. */
   public void setRequireRedis(boolean requireRedis) {
     this.requireRedis = requireRedis;
+  }
+
+  /**
+   * {@code report-interval}: How often the report of all caches is logged: 1s or more, never by
+   * default.
+   */
+  public @Nullable Duration getReportInterval() {
+    return reportInterval;
+  }
+
+  /** Sets {@code report-interval}. */
+  public void setReportInterval(@Nullable Duration reportInterval) {
+    this.reportInterval = reportInterval;
+  }
+
+  /**
+   * {@code allow-endpoint-switch}: Let the actuator endpoint switch protection: false by default.
+   */
+  public boolean isAllowEndpointSwitch() {
+    return allowEndpointSwitch;
+  }
+
+  /** Sets {@code allow-endpoint-switch}. */
+  public void setAllowEndpointSwitch(boolean allowEndpointSwitch) {
+    this.allowEndpointSwitch = allowEndpointSwitch;
   }
 
   /**
@@ -474,6 +505,12 @@ public final class PaddockProperties {
      * Redisson's: false by default.
      */
     private @Nullable Boolean coordinate;
+
+    /**
+     * Protect an adopted cache, a coordinated cache or a cache-aside, only measure its calls, or
+     * leave them alone: on by default.
+     */
+    private @Nullable ProtectionMode protection;
 
     /** Refresh on a background thread instead of a caller's: false by default. */
     private @Nullable Boolean backgroundRefresh;
@@ -884,6 +921,19 @@ public final class PaddockProperties {
     /** Sets {@code coordinate}. */
     public void setCoordinate(@Nullable Boolean coordinate) {
       this.coordinate = coordinate;
+    }
+
+    /**
+     * {@code protection}: Protect an adopted cache, a coordinated cache or a cache-aside, only
+     * measure its calls, or leave them alone: on by default.
+     */
+    public @Nullable ProtectionMode getProtection() {
+      return protection;
+    }
+
+    /** Sets {@code protection}. */
+    public void setProtection(@Nullable ProtectionMode protection) {
+      this.protection = protection;
     }
 
     /**

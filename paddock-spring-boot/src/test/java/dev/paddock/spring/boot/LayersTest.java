@@ -60,6 +60,8 @@ final class LayersTest {
           PaddockCacheCustomizer.class,
           ValueCodecs.class,
           CacheAsideFactory.class,
+          PaddockSwitch.class,
+          ProtectionMode.class,
           Leased.class);
 
   private static String layer(JavaClass type) {

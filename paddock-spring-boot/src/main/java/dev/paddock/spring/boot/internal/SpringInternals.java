@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -132,6 +133,16 @@ public final class SpringInternals {
                 "asynchronousWrites",
                 Boolean.class,
                 "background writes are neither ordered nor replayed"));
+  }
+
+  /** Whether a default writer may lock its cache while it loads a value. */
+  public static boolean mayLock(RedisCacheWriter writer) {
+    return !Duration.ZERO.equals(
+        read(
+            writer,
+            "sleepTime",
+            Duration.class,
+            "observing cannot check the loads of sync methods"));
   }
 
   public static CacheStatisticsCollector statistics(RedisCacheWriter writer) {

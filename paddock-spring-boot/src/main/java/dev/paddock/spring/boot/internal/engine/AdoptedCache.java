@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Writes;
 import java.time.Duration;
@@ -20,6 +21,11 @@ public record AdoptedCache(
 
   public Coordinator coordinator() {
     return Coordinator.of(engine);
+  }
+
+  /** Returns null while the cache is protected. */
+  public @Nullable Bypass bypass() {
+    return coordinator().bypass();
   }
 
   public Writes writes() {

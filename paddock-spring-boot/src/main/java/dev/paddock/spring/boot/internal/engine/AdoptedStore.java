@@ -45,6 +45,7 @@ public final class AdoptedStore {
 
   private final FactoryRoute route;
   private final PaddockProperties properties;
+  private final ProtectionSwitch protection;
   private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> asides = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> engines = new ConcurrentHashMap<>();
@@ -58,6 +59,7 @@ public final class AdoptedStore {
   public AdoptedStore(
       FactoryRoute route,
       PaddockProperties properties,
+      ProtectionSwitch protection,
       Paddock.Builder builder,
       List<PaddockListener> listeners,
       boolean hasPool) {
@@ -65,6 +67,7 @@ public final class AdoptedStore {
     this.route = route;
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
+    this.protection = protection;
     this.server = new RedisDeleter.Server(cluster);
     BackgroundStoreFactory store =
         (environment, options) -> {
@@ -150,7 +153,9 @@ public final class AdoptedStore {
             wanted.test(new AdoptedOptions(each, properties))
                 ? engines.computeIfAbsent(each, this::open)
                 : Optional.empty();
-    if (opened.size() < MAX_NAMES || properties.getCaches().containsKey(name)) {
+    if (opened.size() < MAX_NAMES
+        || properties.getCaches().containsKey(name)
+        || protection.isSwitched(name)) {
       return opened.computeIfAbsent(name, open).orElse(null);
     }
     return opened
@@ -168,6 +173,7 @@ public final class AdoptedStore {
       if (hasPool) {
         cache.coordinator().reservePermits();
       }
+      protection.register(this, name, cache.coordinator());
       return Optional.of(cache);
     } catch (RuntimeException e) {
       log.warn("Cache \"" + name + "\" works without stampede protection: " + e.getMessage());

@@ -6,7 +6,9 @@ package dev.paddock.spring.boot.internal.foreign;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.client.Placement;
@@ -46,6 +48,20 @@ public final class ForeignCache implements CommitRevocations.Target {
 
   AdoptedCache adopted() {
     return adopted;
+  }
+
+  /** Returns null while the cache is protected. */
+  public @Nullable Bypass bypass() {
+    return adopted.bypass();
+  }
+
+  /** Reads a loaded key again if the cache is observed. Call it before the load's put. */
+  public void checkBeforeFill(Object key) {
+    Bypass bypass = bypass();
+    Observation observation = bypass == null ? null : bypass.observation();
+    if (observation != null) {
+      observation.check(() -> ForeignCaches.<@Nullable Object>unobserved(() -> cache.get(key)));
+    }
   }
 
   AdoptedStore store() {
@@ -133,19 +149,22 @@ public final class ForeignCache implements CommitRevocations.Target {
    * In that order, an earlier load either finds its lease revoked or has its value replaced.
    */
   public <T extends @Nullable Object> T change(@Nullable Object key, Supplier<T> write) {
-    KeyRange range = range(key);
+    Bypass bypass = bypass();
+    KeyRange range = bypass == null || bypass.revokes() ? range(key) : null;
     if (range != null) {
       Writes.Pending fence = fence(List.of(range));
-      Workers.awaitQuietly(
-          fence
-              .settled()
-              .thenRun(
-                  () -> {
-                    if (!fence.isDone()) {
-                      onLateFence();
-                    }
-                  }),
-          store().commandTimeout());
+      if (fence != null) {
+        Workers.awaitQuietly(
+            fence
+                .settled()
+                .thenRun(
+                    () -> {
+                      if (!fence.isDone()) {
+                        onLateFence();
+                      }
+                    }),
+            store().commandTimeout());
+      }
       CommitRevocations.add(this, range);
     }
     return ForeignCaches.unobserved(write);
@@ -160,8 +179,10 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   @Override
-  public Writes.Pending fence(Collection<KeyRange> ranges) {
-    return adopted.writes().fence(ranges, shared.revoker(), ExpectedPut.ownGrants());
+  public Writes.@Nullable Pending fence(Collection<KeyRange> ranges) {
+    Writes.Pending fence =
+        adopted.writes().fence(ranges, shared.revoker(), ExpectedPut.ownGrants());
+    return bypass() == null ? fence : null;
   }
 
   @Override

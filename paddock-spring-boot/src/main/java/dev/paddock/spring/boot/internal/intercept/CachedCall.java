@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spring.boot.internal.ResultKind;
@@ -60,6 +61,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   private final List<Read> reads = new ArrayList<>(1);
   private final List<MethodLoad.Target> targets = new ArrayList<>();
 
+  private final ObservedLoad observed = new ObservedLoad();
   private @Nullable Operation current;
   private @Nullable Caller caller;
   private @Nullable CallerContext context;
@@ -174,18 +176,34 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       if (async || ResultKind.of(method) != ResultKind.BLOCKING) {
         return lookup.get();
       }
+      Bypass bypass = foreign.bypass();
+      if (bypass != null) {
+        return observed.lookUp(bypass, lookup);
+      }
       @SuppressWarnings("unchecked") // A blocking lookup returns a ValueWrapper.
       T hit = (T) lookUp(foreign, cache, key);
       return hit;
     }
-    WriterRead observed = new WriterRead();
-    Read read = new Read(operation, cache, key, observed);
+    WriterRead atWriter = new WriterRead();
+    Read read = new Read(operation, cache, key, atWriter);
     reads.add(read);
-    T found = observed.<@Nullable T>during(lookup);
-    if (async && observed.reachedWriter()) {
+    T found = atWriter.<@Nullable T>during(lookup);
+    if (async && atWriter.reachedWriter()) {
       captureContext();
     }
-    return found != null && observed.mayRefresh() ? unlessDue(read, found, async) : found;
+    return found != null && atWriter.mayRefresh() ? unlessDue(read, found, async) : found;
+  }
+
+  /** Runs a cache's own lookup and load of a {@code sync} method, while its protection is off. */
+  <T extends @Nullable Object> T bypassing(Cache cache, Object key, Supplier<T> getOrLoad) {
+    WriterRead atWriter = new WriterRead();
+    reads.add(new Read(requireNonNull(current), cache, key, atWriter));
+    return atWriter.during(getOrLoad);
+  }
+
+  /** Whether a lookup has reached a cache whose protection is off. */
+  private boolean isBypassed() {
+    return reads.stream().anyMatch(read -> read.observed.isBypassed());
   }
 
   @SuppressWarnings("unchecked") // An asynchronous lookup returns a future.
@@ -247,6 +265,10 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
    */
   @SuppressWarnings("unchecked") // The cache holds the method's results.
   <T> @Nullable T getOrLoad(ForeignCache foreign, Object key, Supplier<@Nullable T> ownGet) {
+    Bypass bypass = foreign.bypass();
+    if (bypass != null) {
+      return observed.getOrLoad(bypass, ownGet);
+    }
     if (foreign.isFailing()) {
       return ownGet.get();
     }
@@ -344,6 +366,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   @Override
   public @Nullable Object invoke() {
+    reads.forEach(read -> observed.add(read.observed.observation()));
+    return observed.run(this::load, ResultKind.of(method));
+  }
+
+  private @Nullable Object load() {
     if (takenOver) {
       TooManyLoadsException refused = refusal;
       if (refused != null) {
@@ -393,7 +420,12 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   /** Tells the summary of a miss, with the cache if it was not protected. */
   void report(@Nullable Cache unprotected) {
-    interceptor.protection().summary().observed(method, operations.get(0).getTarget(), unprotected);
+    if (!isBypassed()) {
+      interceptor
+          .protection()
+          .summary()
+          .observed(method, operations.get(0).getTarget(), unprotected);
+    }
   }
 
   /** Reports the miss of a {@code sync} method, unless an outage may have kept it from a load. */

@@ -40,7 +40,8 @@ import org.springframework.util.ObjectUtils;
 final class IdleProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
-  private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
+  private static final Set<String> SWITCHES =
+      Set.of("adopt", "coordinate", "enabled", "protection");
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
@@ -99,7 +100,11 @@ final class IdleProperties {
           name -> !SWITCHES.contains(name) && !AdoptedOptions.NAMES.contains(name),
           "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
-      note(prefix, settings, "adopt"::equals, "the cache belongs to Paddock's own manager");
+      note(
+          prefix,
+          settings,
+          Set.of("adopt", "protection")::contains,
+          "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
       note(prefix, settings, name -> !SWITCHES.contains(name), verdict.reason());
     }

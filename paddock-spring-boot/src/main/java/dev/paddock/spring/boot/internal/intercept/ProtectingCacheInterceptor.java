@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -123,6 +124,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                 cache,
                 key,
                 () -> {
+                  if (observed.isBypassed()) {
+                    return loader.call();
+                  }
                   if (OpenLoad.current() == outer && observed.reject()) {
                     return loadAfterError(cache, key, loader);
                   }
@@ -163,6 +167,9 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     if (foreign != null) {
       Callable<T> method = traced(loader);
       return call.getOrLoad(foreign, key, () -> cache.get(key, method));
+    }
+    if (AdoptedWriter.bypasses(Protection.nativeCache(cache), cache.getName())) {
+      return call.<@Nullable T>bypassing(cache, key, () -> cache.get(key, loader));
     }
     if (AdoptedWriter.isAdopted(Protection.nativeCache(cache))) {
       Cache.ValueWrapper hit = call.lookUp(cache, key, false, () -> cache.get(key));
@@ -216,6 +223,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     Cache cache = HookedCache.unwrap(given);
     CachedCall call = given instanceof HookedCache hooked ? hooked.updating() : null;
     if (call == null) {
+      ForeignCache foreign = protection().foreign().find(cache);
+      if (foreign != null && isBlockingCall()) {
+        foreign.checkBeforeFill(key);
+      }
       put(cache, key, value);
       return;
     }
@@ -228,6 +239,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     } else {
       calls.update(call, cache, key, update);
     }
+  }
+
+  private static boolean isBlockingCall() {
+    return CallFrame.current().call() instanceof CachedCall call
+        && ResultKind.of(call.method()) == ResultKind.BLOCKING;
   }
 
   @Override
@@ -269,20 +285,24 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   @SuppressWarnings("unchecked")
   protected <T> CompletableFuture<T> doRetrieve(
       Cache cache, Object key, Supplier<CompletableFuture<T>> loader) {
+    CachedCall call = call();
+    Function<Supplier<CompletableFuture<T>>, CompletableFuture<T>> own =
+        method ->
+            Capabilities.LOOKUP_HOOKS
+                ? super.doRetrieve(cache, key, method)
+                : cache.retrieve(key, method);
     if (!(Protection.nativeCache(cache) instanceof RedisCacheWriter writer
         && AdoptedWriter.isAdopted(writer)
         && writer.supportsAsyncRetrieve())) {
-      CachedCall call = call();
-      Supplier<CompletableFuture<T>> reporting =
+      return own.apply(
           () -> {
             call.reportIfUnadopted(cache);
             return loader.get();
-          };
-      return Capabilities.LOOKUP_HOOKS
-          ? super.doRetrieve(cache, key, reporting)
-          : cache.retrieve(key, reporting);
+          });
     }
-    CachedCall call = call();
+    if (AdoptedWriter.bypasses(writer, cache.getName())) {
+      return call.bypassing(cache, key, () -> own.apply(loader));
+    }
     CompletableFuture<?> lookup = doRetrieve(cache, key);
     if (lookup == null) {
       return loader.get();

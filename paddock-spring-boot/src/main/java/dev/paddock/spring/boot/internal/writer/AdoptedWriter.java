@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.WriteIntent;
@@ -80,6 +81,14 @@ public final class AdoptedWriter implements MethodInterceptor {
     return known != null && known.cache(cache) != null;
   }
 
+  /** Whether a writer is adopted, and the protection of one of its caches is off. */
+  public static boolean bypasses(@Nullable Object writer, String cache) {
+    AdoptedWriter own = of(writer);
+    WriterBinding known = own == null ? null : own.binding;
+    AdoptedCache adopted = known == null ? null : known.cache(cache);
+    return adopted != null && adopted.bypass() != null;
+  }
+
   /** Whether a writer is adopted, and methods that return futures or publishers are protected. */
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
     return isDirect(writer) && writer.supportsAsyncRetrieve();
@@ -130,7 +139,20 @@ public final class AdoptedWriter implements MethodInterceptor {
       return skipped ? AdoptedWrites.nothing(call) : call.proceed();
     }
     CacheExpiry.adjust(cache, key, method, args);
-    if (writer.route().isRepointed() && (method.equals("get") || method.equals("retrieve"))) {
+    boolean reads = method.equals("get") || method.equals("retrieve");
+    Bypass bypass = cache.bypass();
+    if (bypass != null) {
+      BypassedKey bypassed = new BypassedKey(writer, name, key, bypass.observation());
+      WriterRead lookup = WriterRead.current();
+      // A caller that has waited for a load still needs the bytes that it got.
+      if (reads && (lookup == null || !lookup.isReplay())) {
+        return bypassed.read(call);
+      }
+      if (method.equals("store") || (method.equals("put") && isFill(lookup, key))) {
+        bypassed.checkBeforeFill();
+      }
+    }
+    if (reads && writer.route().isRepointed()) {
       // Only an outbox keeps such a store open. Its loads may be those of another database.
       return call.proceed();
     }
@@ -155,5 +177,10 @@ public final class AdoptedWriter implements MethodInterceptor {
           new AdoptedWrites(writer, cache).evict(KeyRange.pattern(key), call);
       default -> call.proceed();
     };
+  }
+
+  /** An older Redis cache serves a {@code sync} method with a get and a put of its own. */
+  private static boolean isFill(@Nullable WriterRead lookup, byte[] key) {
+    return WriteIntent.current() == WriteIntent.FILL || (lookup != null && lookup.hasBypassed(key));
   }
 }

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes;
@@ -79,11 +80,23 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, MethodInvocation call)
       throws Throwable {
-    outbox().put(new AdoptedPut(this, key, value, ttl, call));
+    AdoptedPut put = new AdoptedPut(this, key, value, ttl, call);
+    Bypass bypass = bypass(KeyRange.key(key));
+    if (bypass == null) {
+      outbox().put(put);
+    } else if (!put.endsLoad()) {
+      if (bypass.revokes() && !put.isFill()) {
+        new Commit(this, false).fence(List.of(inEngine(KeyRange.key(key))));
+      }
+      call.proceed();
+    }
     return null;
   }
 
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
+    if (bypass(KeyRange.key(key)) != null) {
+      return call.proceed();
+    }
     return outbox()
         .putIfAbsent(
             this,
@@ -99,6 +112,15 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
+    Bypass bypass = bypass(range);
+    if (bypass != null) {
+      if (bypass.revokes()) {
+        Commit unawaited = new Commit(this, false);
+        unawaited.fence(List.of(inEngine(range)));
+        CommitRevocations.add(unawaited, inEngine(range));
+      }
+      return call.proceed();
+    }
     outbox().beforeEviction(this, range);
     if (WriteIntent.current() == WriteIntent.RECORD) {
       return nothing(call);
@@ -124,6 +146,19 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     }
     CommitRevocations.add(new Commit(this, waits), inEngine(range));
     return result == null ? nothing(call) : result;
+  }
+
+  /**
+   * Returns null unless a write goes straight to the application's writer. It must not overtake an
+   * earlier put, and the outbox depends on the order of writes.
+   */
+  private @Nullable Bypass bypass(KeyRange range) {
+    Bypass bypass = cache.bypass();
+    return bypass == null
+            || outbox().isRecording()
+            || cache.writes().hasBackgroundPut(inEngine(range))
+        ? null
+        : bypass;
   }
 
   /** A write of this process that is still on its way could land after the probe. */

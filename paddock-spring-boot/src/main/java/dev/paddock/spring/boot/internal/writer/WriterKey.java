@@ -110,7 +110,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
   /** Whether the circuit breaker is open, so that a loaded value is not worth a put. */
   boolean skipsFills() {
     Circuit circuit = circuit();
-    return circuit != null && circuit.openedBy() != null;
+    return circuit != null && circuit.openedBy() != null && cache.bypass() == null;
   }
 
   private GuardedRead guarded(@Nullable WriterRead read, boolean sync) {

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.writer;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.spring.boot.internal.CallFrame;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -72,6 +73,8 @@ public final class WriterRead {
   private byte @Nullable [] replay;
   private @Nullable Reply synchronizedRead;
   private @Nullable Reply rejected;
+  private volatile byte @Nullable [] bypassed;
+  private volatile @Nullable Observation observation;
 
   static @Nullable WriterRead current() {
     return (WriterRead) CallFrame.current().read();
@@ -134,6 +137,29 @@ public final class WriterRead {
   /** Whether this is the Redis client's thread that delivered the reply. */
   public boolean onClientThread() {
     return Thread.currentThread().equals(replier) && !reader.equals(replier);
+  }
+
+  boolean isReplay() {
+    return replay != null;
+  }
+
+  /** Notes a read of a cache whose protection is off. */
+  void onBypass(byte[] key, @Nullable Observation counts) {
+    bypassed = key;
+    observation = counts;
+  }
+
+  public boolean isBypassed() {
+    return bypassed != null;
+  }
+
+  boolean hasBypassed(byte[] key) {
+    return Arrays.equals(bypassed, key);
+  }
+
+  /** Returns what counts the load that follows a miss, if the cache is observed. */
+  public @Nullable Observation observation() {
+    return observation;
   }
 
   void onAsked(AdoptedCache cache) {

@@ -1,0 +1,16 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says that a cache's protection is off, so that the application reads and writes as it does
+ * without Paddock.
+ *
+ * @param observation null unless the calls are measured
+ * @param revokes whether writes still revoke leases, in the background, for other instances
+ */
+public record Bypass(@Nullable Observation observation, boolean revokes) {}

@@ -1,0 +1,156 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the calls of an unprotected cache, and the loads that protection would have avoided. Such
+ * a load finds a value stored when it ends, whichever process has stored it.
+ */
+public final class Observation {
+  private static final int CHECKS_PER_SECOND = 200;
+
+  /** Beyond {@link #CHECKS_PER_SECOND}, one check stands for this many loads. */
+  private static final int SAMPLE = 16;
+
+  private static final long SECOND = 1_000_000_000L;
+
+  /**
+   * The totals since the cache was opened.
+   *
+   * @param checkedLoads the loads for which it is known, or estimated, whether they were avoidable
+   * @param loadNanos the time of all loads that have ended
+   */
+  public record Counts(
+      long reads,
+      long hits,
+      long loads,
+      long checkedLoads,
+      long avoidableLoads,
+      int peakLoads,
+      long loadNanos) {}
+
+  private final LongSupplier clock;
+  private final LongAdder hits = new LongAdder();
+  private final LongAdder misses = new LongAdder();
+  private final LongAdder loads = new LongAdder();
+  private final LongAdder checked = new LongAdder();
+  private final LongAdder avoidable = new LongAdder();
+  private final LongAdder loadNanos = new LongAdder();
+  private final AtomicInteger running = new AtomicInteger();
+  private final AtomicInteger peak = new AtomicInteger();
+  private final AtomicLong second;
+  private final AtomicInteger endedThisSecond = new AtomicInteger();
+
+  /** Whether the last read has failed, so that a check could cost its caller a timeout. */
+  private volatile boolean failing;
+
+  public Observation(LongSupplier clock) {
+    this.clock = clock;
+    this.second = new AtomicLong(clock.getAsLong());
+  }
+
+  /** Runs one of the application's reads, for which null is a miss. */
+  public <T> @Nullable T read(Supplier<@Nullable T> read) {
+    T found;
+    try {
+      found = read.get();
+    } catch (RuntimeException e) {
+      onFailedRead();
+      throw e;
+    }
+    onRead(found != null);
+    return found;
+  }
+
+  public void onRead(boolean hit) {
+    (hit ? hits : misses).increment();
+    if (failing) {
+      failing = false;
+    }
+  }
+
+  public void onFailedRead() {
+    misses.increment();
+    failing = true;
+  }
+
+  /** Counts a load that starts now. Run the result once, when it ends. */
+  public Runnable startLoad() {
+    long start = clock.getAsLong();
+    loads.increment();
+    peak.accumulateAndGet(running.incrementAndGet(), Math::max);
+    return () -> {
+      running.decrementAndGet();
+      loadNanos.add(clock.getAsLong() - start);
+    };
+  }
+
+  /** Reads a loaded key again, unless the sample leaves it out. Call it before the load's write. */
+  public void check(Supplier<@Nullable Object> read) {
+    checkAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
+  }
+
+  /** As {@link #check}, for a read that the store receives before the write. */
+  public void checkAsync(Supplier<CompletableFuture<?>> read) {
+    int weight = failing ? 0 : weight();
+    if (weight > 0) {
+      var unused =
+          completedFuture(true)
+              .thenCompose(started -> read.get())
+              .whenComplete(
+                  (found, failure) -> {
+                    if (failure == null) {
+                      onCheck(found != null, weight);
+                    } else {
+                      // The application never makes this read, so its write decides what happens.
+                      failing = true;
+                    }
+                  });
+    }
+  }
+
+  /** Counts a load whose write has shown whether a value was there. */
+  public void onCheck(boolean stored) {
+    onCheck(stored, 1);
+  }
+
+  private void onCheck(boolean stored, int weight) {
+    checked.add(weight);
+    avoidable.add(stored ? weight : 0);
+  }
+
+  private int weight() {
+    long now = clock.getAsLong();
+    long start = second.get();
+    if (now - start >= SECOND && second.compareAndSet(start, now)) {
+      endedThisSecond.set(0);
+    }
+    int beyond = endedThisSecond.incrementAndGet() - CHECKS_PER_SECOND;
+    return beyond <= 0 ? 1 : beyond % SAMPLE == SAMPLE / 2 ? SAMPLE : 0;
+  }
+
+  public Counts counts() {
+    long found = hits.sum();
+    long loaded = loads.sum();
+    return new Counts(
+        found + misses.sum(),
+        found,
+        loaded,
+        Math.min(loaded, checked.sum()),
+        Math.min(loaded, avoidable.sum()),
+        peak.get(),
+        loadNanos.sum());
+  }
+}

@@ -1,0 +1,48 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+/**
+ * Switches stampede protection on or off at runtime, in this process.
+ *
+ * <pre>{@code
+ * paddockSwitch.set("products", ProtectionMode.OBSERVE);
+ * paddockSwitch.setAll(ProtectionMode.OFF);
+ * }</pre>
+ *
+ * <p>A switch needs no Redis, and is logged. Callers that are waiting run their method immediately,
+ * and loads in progress finish. It lasts until the next switch, a restart, or a Spring Cloud
+ * refresh that changes the cache's {@code protection} property. The caches of {@link
+ * PaddockCacheManager} are always protected. All methods are thread-safe.
+ */
+public interface PaddockSwitch {
+  /**
+   * Returns a cache's current mode.
+   *
+   * @param cache the name of a cache or cache-aside
+   * @return the mode
+   */
+  ProtectionMode get(String cache);
+
+  /**
+   * Switches one cache, which need not have been used yet.
+   *
+   * @param cache the name of a cache or cache-aside
+   * @param mode the new mode
+   * @throws IllegalArgumentException if the name is empty or has control characters
+   * @throws IllegalStateException if 1,024 other caches have been switched by name
+   */
+  void set(String cache, ProtectionMode mode);
+
+  /**
+   * Switches every cache, whatever its properties and earlier switches say.
+   *
+   * @param mode the new mode
+   */
+  void setAll(ProtectionMode mode);
+
+  /** Returns every cache to the mode that its properties give it. */
+  void reset();
+}

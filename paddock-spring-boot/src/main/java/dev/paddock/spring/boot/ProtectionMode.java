@@ -1,0 +1,22 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+/**
+ * Whether Paddock protects an adopted cache, a coordinated cache or a cache-aside from stampedes.
+ * TTLs that are set through Paddock, locks and the outbox work in every mode.
+ *
+ * @see PaddockSwitch
+ */
+public enum ProtectionMode {
+  /** One caller in the fleet loads a missing key, and the others wait for its value. */
+  ON,
+
+  /** As {@link #OFF}, and Paddock counts the loads that it could have avoided. */
+  OBSERVE,
+
+  /** Reads and writes go straight to the application's cache. Load limits do not apply. */
+  OFF
+}

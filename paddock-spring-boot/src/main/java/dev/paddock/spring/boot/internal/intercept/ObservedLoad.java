@@ -1,0 +1,100 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.intercept;
+
+import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.Observation;
+import dev.paddock.spring.boot.internal.ResultKind;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.interceptor.CacheOperationInvoker;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Counts one call's method as a load of each observed cache that the call has missed. */
+final class ObservedLoad {
+  private volatile List<Observation> missed = List.of();
+  private volatile boolean ran;
+
+  void add(@Nullable Observation cache) {
+    if (cache != null && !missed.contains(cache)) {
+      missed = Stream.concat(missed.stream(), Stream.of(cache)).toList();
+    }
+  }
+
+  /** Runs a lookup in a cache that has no writer to count it. */
+  <T> @Nullable T lookUp(Bypass cache, Supplier<@Nullable T> lookup) {
+    Observation counts = cache.observation();
+    add(counts);
+    return counts == null ? lookup.get() : counts.read(lookup);
+  }
+
+  /** As {@link #lookUp}, for a cache's own {@code get(key, Callable)}. */
+  <T> @Nullable T getOrLoad(Bypass cache, Supplier<@Nullable T> getOrLoad) {
+    Observation counts = cache.observation();
+    add(counts);
+    boolean returned = false;
+    try {
+      T value = getOrLoad.get();
+      returned = true;
+      return value;
+    } finally {
+      if (counts != null) {
+        counts.onRead(returned && !ran);
+      }
+    }
+  }
+
+  /** Runs the method, and counts it until its result is complete. */
+  @Nullable Object run(CacheOperationInvoker method, ResultKind kind) {
+    if (missed.isEmpty()) {
+      return method.invoke();
+    }
+    ran = true;
+    Runnable end = start();
+    Object result;
+    try {
+      result = method.invoke();
+    } catch (RuntimeException | Error e) {
+      end.run();
+      throw e;
+    }
+    if (result instanceof CompletableFuture<?> future) {
+      var unused = future.whenComplete((value, failure) -> end.run());
+    } else if (kind == ResultKind.PUBLISHER) {
+      return Reactive.onEnd(result, end);
+    } else {
+      end.run();
+    }
+    return result;
+  }
+
+  /** The result may be run repeatedly, as by each subscriber. */
+  private Runnable start() {
+    Queue<Runnable> ends =
+        new ConcurrentLinkedQueue<>(missed.stream().map(Observation::startLoad).toList());
+    return () -> Stream.generate(ends::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
+  }
+
+  /** A class of its own, because the JVM cannot verify it without Reactor. */
+  private static final class Reactive {
+    static @Nullable Object onEnd(@Nullable Object publisher, Runnable end) {
+      if (publisher instanceof Mono<?> mono) {
+        return mono.doOnTerminate(end).doOnCancel(end);
+      }
+      if (publisher instanceof Flux<?> flux) {
+        return flux.doOnTerminate(end).doOnCancel(end);
+      }
+      end.run();
+      return publisher;
+    }
+  }
+}

@@ -1,0 +1,342 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot;
+
+import static dev.paddock.spring.boot.Instance.eventually;
+import static dev.paddock.spring.boot.Library.later;
+import static dev.paddock.spring.boot.ProtectionMode.OBSERVE;
+import static dev.paddock.spring.boot.ProtectionMode.OFF;
+import static dev.paddock.spring.boot.ProtectionMode.ON;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.internal.claim.Observation;
+import dev.paddock.spring.boot.Library.Shape;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+
+/** The {@code protection} property and the switch. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@ExtendWith(OutputCaptureExtension.class)
+final class ProtectionSwitchIT {
+  private static final String OBSERVING = "paddock.defaults.protection=observe";
+
+  private final RedisServerProcess redis = RedisServerProcess.start();
+  private final List<Instance> started = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    redis.close();
+    started.forEach(Instance::close);
+  }
+
+  private Instance start(String... properties) {
+    return start(context -> {}, properties);
+  }
+
+  private Instance start(Consumer<AnnotationConfigApplicationContext> beans, String... properties) {
+    String[] all =
+        Stream.concat(Stream.of(Instance.ADOPTED), Stream.of(properties)).toArray(String[]::new);
+    Instance instance = new Instance(redis.port(), beans, all);
+    started.add(instance);
+    return instance;
+  }
+
+  private static PaddockSwitch switchOf(Instance app) {
+    return app.context.getBean(PaddockSwitch.class);
+  }
+
+  private static Observation.Counts counts(Instance app, String cache) {
+    return Protection.adoptedStores(app.context.getBeanFactory())
+        .findAny()
+        .orElseThrow()
+        .cache(cache)
+        .coordinator()
+        .observation()
+        .counts();
+  }
+
+  private List<?> keys(String pattern) {
+    return (List<?>) redis.console().command("KEYS", pattern);
+  }
+
+  /** Ends the loads one at a time, each after the one before it has stored its value. */
+  private static void overlap(
+      int callers, Function<HeldQuery, String> call, Callable<Boolean> stored) {
+    List<HeldQuery> queries =
+        Stream.generate(() -> new HeldQuery(() -> "Tides")).limit(callers).toList();
+    var calls = queries.stream().map(query -> later(() -> call.apply(query))).toList();
+    queries.forEach(query -> query.awaitRuns(1));
+    for (int i = 0; i < callers; i++) {
+      queries.get(i).release();
+      assertThat(calls.get(i).join()).isEqualTo("Tides");
+      eventually(stored);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void observe_withoutScripts_countsTheDuplicateLoadsOfEachShape(
+      String client, CapturedOutput log) {
+    redis.console().command("ACL", "SETUSER", "default", "-@scripting", "-@pubsub");
+    Instance app =
+        start(
+            OBSERVING,
+            "spring.data.redis.client-type=" + client,
+            "spring.data.redis.jedis.pool.max-active=2");
+    for (Shape shape : Shape.values()) {
+      if (shape.isBlocking() || client.equals("lettuce")) {
+        String cache = shape == Shape.LIST || shape == Shape.FLUX ? "lists" : "books";
+        Observation.Counts before = counts(app, cache);
+        overlap(
+            3,
+            query -> shape.read(app.library, shape.name(), query),
+            () -> !keys(cache + "::" + shape).isEmpty());
+        eventually(() -> counts(app, cache).checkedLoads() == before.checkedLoads() + 3);
+
+        Observation.Counts after = counts(app, cache);
+        assertThat(after.loads() - before.loads()).as("%s", shape).isEqualTo(3);
+        assertThat(after.avoidableLoads() - before.avoidableLoads()).as("%s", shape).isEqualTo(2);
+        assertThat(after.reads() - before.reads()).as("%s", shape).isEqualTo(3);
+        assertThat(after.peakLoads()).as("%s", shape).isEqualTo(3);
+      }
+    }
+    assertThat(app.library.find("PLAIN", () -> "loaded")).isEqualTo("Tides");
+    assertThat(counts(app, "books").hits()).isEqualTo(1);
+    app.library.save("PLAIN", "new");
+    app.library.evict("SYNC");
+    eventually(() -> keys("books::SYNC").isEmpty());
+    assertThat(keys("pdk*")).isEmpty();
+    assertThat(app.waits()).isZero();
+    // The summary warns that Jedis has no asynchronous reads.
+    assertThat(log.getAll().lines().filter(line -> line.contains("WARN")))
+        .allMatch(line -> line.contains("ProtectionSummary"));
+  }
+
+  @Test
+  void observe_seesAnotherProcessLoad_butNotAnotherTenants() {
+    var tenants =
+        Instance.manager(
+            factory ->
+                RedisCacheManager.builder(factory)
+                    .cacheDefaults(
+                        RedisCacheConfiguration.defaultCacheConfig()
+                            .computePrefixWith(name -> Library.TENANT.get() + name))
+                    .build());
+    Instance app = start(tenants, OBSERVING);
+    Instance other = start(tenants, Instance.WITHOUT_PADDOCK);
+    for (String tenant : List.of("other", "none")) {
+      app.library.find(
+          tenant,
+          () -> {
+            later(
+                    () -> {
+                      Library.TENANT.set(tenant);
+                      return other.library.sync(tenant, () -> "theirs");
+                    })
+                .join();
+            return "ours";
+          });
+    }
+
+    eventually(() -> counts(app, "books").checkedLoads() == 2);
+    assertThat(counts(app, "books").avoidableLoads()).isEqualTo(1);
+  }
+
+  @Test
+  void observe_withALockingWriter_countsWithoutWaitingForItsOwnLock() {
+    Instance app =
+        start(
+            Instance.manager(
+                factory ->
+                    RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(factory))
+                        .build()),
+            OBSERVING);
+
+    assertThat(app.library.sync("1", () -> "Tides")).isEqualTo("Tides");
+    assertThat(app.library.sync("1", () -> "loaded")).isEqualTo("Tides");
+    assertThat(counts(app, "books"))
+        .extracting(Observation.Counts::reads, Observation.Counts::hits, Observation.Counts::loads)
+        .containsExactly(2L, 1L, 1L);
+  }
+
+  @Test
+  void off_keepsTheTtl_andAppliesNoLoadLimit() {
+    Instance app =
+        start(
+            // YAML reads an unquoted off as a boolean.
+            context ->
+                context
+                    .getEnvironment()
+                    .getPropertySources()
+                    .addFirst(
+                        new MapPropertySource(
+                            "yaml", Map.of("paddock.caches.books.protection", false))),
+            "paddock.caches.books.time-to-live=10m",
+            "paddock.caches.books.load-limit=db",
+            "paddock.load-limits.db.permits=1");
+
+    for (Shape shape : List.of(Shape.PLAIN, Shape.SYNC, Shape.SYNC_FUTURE)) {
+      overlap(
+          3,
+          query -> shape.read(app.library, shape.name(), query),
+          () -> !keys("books::" + shape).isEmpty());
+      assertThat((Long) redis.console().command("TTL", "books::" + shape)).isBetween(400L, 600L);
+    }
+    assertThat(counts(app, "books").reads()).isZero();
+    Instance.assertHerdLoadsOnce(Shape.LIST, app);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void switchOff_whileRedisIsFrozen_endsEveryWait(String client, CapturedOutput log) {
+    String[] properties = {
+      "spring.data.redis.client-type=" + client,
+      "paddock.caches.lists.load-limit=db",
+      "paddock.load-limits.db.permits=1"
+    };
+    Instance app = start(properties);
+    Instance other = start(properties);
+    HeldQuery holders = new HeldQuery(() -> "held");
+    var held =
+        List.of(
+            later(() -> other.library.find("remote", holders)),
+            later(() -> app.library.find("local", holders)),
+            later(() -> Shape.LIST.read(app.library, "limit", holders)));
+    holders.awaitRuns(3);
+    HeldQuery own = new HeldQuery(() -> "own");
+    List<CompletableFuture<String>> waiting = new ArrayList<>();
+    for (String id : List.of("remote", "local")) {
+      for (Shape shape :
+          List.of(Shape.PLAIN, Shape.SYNC, client.equals("jedis") ? Shape.GROUP : Shape.MONO)) {
+        waiting.add(later(() -> shape.read(app.library, id, own)));
+      }
+    }
+    waiting.add(later(() -> Shape.LIST.read(app.library, "queued", own)));
+    eventually(() -> app.waits() >= waiting.size() - 2);
+    redis.pause();
+
+    switchOf(app).setAll(OFF);
+
+    own.awaitRuns(waiting.size());
+    redis.resume();
+    own.release();
+    holders.release();
+    assertThat(waiting).extracting(CompletableFuture::join).containsOnly("own");
+    assertThat(held).extracting(CompletableFuture::join).containsOnly("held");
+    eventually(() -> keys("books::local").size() == 1);
+    assertThat(log.getAll()).contains("Protection of all caches is switched to off");
+
+    switchOf(app).reset();
+    assertThat(switchOf(app).get("books")).isEqualTo(ON);
+    HeldQuery once = new HeldQuery(() -> "Tides");
+    int before = app.waits();
+    var herd =
+        List.of(
+            later(() -> app.library.find("again", once)),
+            later(() -> app.library.find("again", once)));
+    eventually(() -> app.waits() == before + 1);
+    once.release();
+    herd.forEach(CompletableFuture::join);
+    assertThat(once.runs()).isEqualTo(1);
+  }
+
+  @Test
+  void writesAfterASwitch_stopTheLoadsOfOtherInstances() {
+    Instance app = start();
+    Instance other = start();
+    switchOf(app).set("books", OBSERVE);
+    List<Runnable> changes = List.of(() -> app.library.evict("1"), app.library::evictAll);
+    for (Runnable change : changes) {
+      HeldQuery old = new HeldQuery(() -> "old");
+      var load = later(() -> other.library.sync("1", old));
+      old.awaitRuns(1);
+      assertThat(keys("pdk:adopted:*")).isNotEmpty();
+
+      change.run();
+
+      eventually(() -> keys("pdk:adopted:*").isEmpty());
+      old.release();
+      assertThat(load.join()).isEqualTo("old");
+      assertThat(keys("books::1")).isEmpty();
+    }
+  }
+
+  @Test
+  void coordinatedCache_isObserved_andSwitchedOn() {
+    Map<Object, Object> values = new ConcurrentHashMap<>();
+    Instance app =
+        start(
+            Instance.manager(
+                factory -> new HomeMade.Manager(name -> new HomeMade.InMap(name, values))),
+            "paddock.defaults.coordinate=true",
+            OBSERVING);
+
+    overlap(3, query -> app.library.find("1", query), () -> !values.isEmpty());
+    app.library.sync("1", () -> "loaded");
+    app.library.sync("2", () -> "loaded");
+    redis.pause();
+    app.library.evict("1");
+    redis.resume();
+
+    assertThat(counts(app, "books"))
+        .extracting(
+            Observation.Counts::reads,
+            Observation.Counts::hits,
+            Observation.Counts::loads,
+            Observation.Counts::avoidableLoads)
+        .containsExactly(5L, 1L, 4L, 2L);
+    switchOf(app).setAll(ON);
+    Instance.assertHerdLoadsOnce(Shape.PLAIN, app);
+  }
+
+  @Test
+  void configurationRefresh_switchesOnlyWhatItChanges(CapturedOutput log) {
+    Instance app = start("paddock.caches.lists.protection=on");
+    PaddockSwitch modes = switchOf(app);
+    modes.set("shelf", OBSERVE);
+
+    refresh(app, "paddock.caches.books.protection=off");
+    assertThat(Stream.of("books", "lists", "shelf", "any").map(modes::get))
+        .containsExactly(OFF, ON, OBSERVE, ON);
+    overlap(2, query -> app.library.find("1", query), () -> true);
+
+    refresh(app, "paddock.defaults.protection=off");
+    assertThat(Stream.of("books", "lists", "shelf", "any").map(modes::get))
+        .containsExactly(OFF, ON, OFF, OFF);
+
+    refresh(app, "paddock.defaults.protection=sometimes");
+    assertThat(modes.get("any")).isEqualTo(OFF);
+    assertThat(log.getAll()).contains("paddock.defaults.protection has an invalid value");
+  }
+
+  private static void refresh(Instance app, String property) {
+    TestPropertyValues.of(property).applyTo(app.context);
+    app.context.publishEvent(new EnvironmentChangeEvent(app.context));
+  }
+}
