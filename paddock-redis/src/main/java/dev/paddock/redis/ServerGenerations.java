@@ -44,13 +44,24 @@ final class ServerGenerations {
               if (!CLUSTER.matcher(info).find()) {
                 return completedFuture(new Generation(id(info), true));
               }
-              // A transport that names itself as the node does not know the cluster's layout.
-              boolean nodesKnown = !(transport.nodeOf(valueKey) instanceof RedisTransport);
+              boolean nodesKnown = knowsNodeOf(valueKey);
               if (!allShards) {
                 return completedFuture(new Generation(id(info), nodesKnown));
               }
               return nodesKnown ? ofCluster(valueKey) : completedFuture(Generation.UNKNOWN);
             });
+  }
+
+  /** Whether there is only one server, or the transport can tell those of the cluster apart. */
+  CompletionStage<Boolean> knowsServers(byte[] key) {
+    return knowsNodeOf(key)
+        ? completedFuture(true)
+        : info(key).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
+  }
+
+  /** A transport that names itself as the node does not know the cluster's layout. */
+  private boolean knowsNodeOf(byte[] key) {
+    return !(transport.nodeOf(key) instanceof RedisTransport);
   }
 
   /** Reaches each primary with a key shaped like a lease record, which the ACL permits. */
