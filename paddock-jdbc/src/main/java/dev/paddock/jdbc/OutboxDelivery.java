@@ -55,24 +55,14 @@ final class OutboxDelivery {
     return taken;
   }
 
-  /** Gives each row of a transaction the payload of its key's last row, which may keep a put. */
-  List<OutboxRow> lastOfEachKey(List<OutboxRow> rows) {
-    if (rows.size() < 2 || !(handler instanceof DeliveryRoute route)) {
-      return rows;
-    }
-    List<OutboxRow> result = new ArrayList<>(rows);
-    Map<Object, OutboxRow> last = new HashMap<>();
-    for (int i = rows.size() - 1; i >= 0; i--) {
-      OutboxRow row = rows.get(i);
+  /** Returns a committed row as its writer delivers it, which may spare the writer's own puts. */
+  OutboxRow ofWriter(OutboxRow row) {
+    byte[] instead = null;
+    if (handler instanceof DeliveryRoute route) {
       OutboxMessage message = OutboxMessage.decode(row);
-      Object key = route.keyOf(message.invalidation(), message.custom());
-      OutboxRow later = key == null ? null : last.putIfAbsent(key, row);
-      if (later != null) {
-        result.set(
-            i, new OutboxRow(row.id(), later.cache(), later.payload(), row.state(), row.dueAt()));
-      }
+      instead = route.insteadOf(message.invalidation(), message.custom());
     }
-    return result;
+    return new OutboxRow(row.id(), row.cache(), row.payload(), row.state(), row.dueAt(), instead);
   }
 
   /**
@@ -98,7 +88,8 @@ final class OutboxDelivery {
       outcomes[i] =
           sent.computeIfAbsent(
                   ByteBuffer.wrap(row.payload()),
-                  unused -> decode(row).thenCompose(message -> send(message, via, writer)))
+                  unused ->
+                      decode(row).thenCompose(message -> send(message, row.instead(), via, writer)))
               .whenComplete(
                   (generation, error) -> {
                     if (error == null) {
@@ -151,7 +142,10 @@ final class OutboxDelivery {
 
   /** Reads the generation first: a later one could belong to a server that missed the write. */
   private CompletionStage<Generation> send(
-      OutboxMessage message, Outbox.@Nullable CustomHandler via, long writer) {
+      OutboxMessage message,
+      byte @Nullable [] instead,
+      Outbox.@Nullable CustomHandler via,
+      long writer) {
     Invalidator redis = invalidatorOf(via);
     Invalidation invalidation = message.invalidation();
     byte[] custom = message.custom();
@@ -164,9 +158,10 @@ final class OutboxDelivery {
             ? generation.thenCompose(
                 read -> route.announce(invalidation, custom, writer).thenApply(done -> read))
             : generation;
-    if (custom != null) {
+    byte[] argument = instead != null ? instead : custom;
+    if (argument != null) {
       return ready.thenCompose(
-          read -> handle(via, invalidation.cache(), custom).thenApply(done -> read));
+          read -> handle(via, invalidation.cache(), argument).thenApply(done -> read));
     }
     // Without a generation the row stays undelivered. The send is still awaited: if it fails too,
     // it queues a replay, which protects the caller's next read.

@@ -5,10 +5,16 @@
 package dev.paddock.jdbc;
 
 import dev.paddock.spi.Generation;
+import org.jspecify.annotations.Nullable;
 
-/** One row of the outbox table. Its state is a constant below or a {@link #stateOf generation}. */
+/**
+ * One row of the outbox table. Its state is a constant below or a {@link #stateOf generation}.
+ *
+ * @param instead what its writer passes to the custom handler in place of sending it; not stored
+ */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
-record OutboxRow(byte[] id, String cache, byte[] payload, long state, long dueAt) {
+record OutboxRow(
+    byte[] id, String cache, byte[] payload, long state, long dueAt, byte @Nullable [] instead) {
   /** Left to its writer until it is due. */
   static final long NEW = 0;
 
@@ -22,6 +28,10 @@ record OutboxRow(byte[] id, String cache, byte[] payload, long state, long dueAt
 
   /** Has had all its scheduled repeats. */
   static final long FINISHED = 5;
+
+  OutboxRow(byte[] id, String cache, byte[] payload, long state, long dueAt) {
+    this(id, cache, payload, state, dueAt, null);
+  }
 
   /** The state of a row that was delivered in a known generation; due when its retention ends. */
   static long stateOf(Generation generation) {

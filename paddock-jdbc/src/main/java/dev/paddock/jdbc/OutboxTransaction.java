@@ -173,7 +173,8 @@ public final class OutboxTransaction {
     committed.addAll(unwritten);
     boolean complete = !overflowed;
     reset();
-    return deliver(relay.delivery.lastOfEachKey(committed), Thread.currentThread().getId())
+    committed.replaceAll(relay.delivery::ofWriter);
+    return deliver(committed, Thread.currentThread().getId())
         .thenApply(confirmed -> complete && confirmed == committed.size());
   }
 

@@ -30,10 +30,10 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   CompletionStage<?> announce(Invalidation invalidation, byte @Nullable [] custom, long writer);
 
   /**
-   * Names the one key of a row, or returns null. A writer sends only the last of its transaction's
-   * rows with equal names.
+   * Returns a payload that the writer of a row passes to {@link #deliver} in place of the row, or
+   * null. Runs on the thread that has committed it.
    */
-  default @Nullable Object keyOf(Invalidation invalidation, byte @Nullable [] custom) {
+  default byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
     return null;
   }
 

@@ -21,8 +21,6 @@ import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.testkit.CommandCounter;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.sql.Connection;
-import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +34,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,7 +42,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.Advised;
-import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.CacheManager;
@@ -74,25 +70,13 @@ final class OutboxIT {
 
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final DataSource database =
-      new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1") {
-        @Override
-        public Connection getConnection() throws SQLException {
-          Connection connection = super.getConnection();
-          if (!posingAsMySql) {
-            return connection;
-          }
-          DatabaseMetaData metaData =
-              answering(connection.getMetaData(), "getDatabaseProductName", "MySQL");
-          return answering(connection, "getMetaData", metaData);
-        }
-      };
+      new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
   private final JdbcTemplate jdbc = new JdbcTemplate(database);
   private final List<Instance> started = new ArrayList<>();
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   private Runnable beforeCommit = () -> {};
   private Runnable afterRelease = () -> {};
   private boolean crashing;
-  private boolean posingAsMySql;
 
   /** A crash ends the call between the database's commit and all callbacks. */
   private final DataSourceTransactionManager manager =
@@ -204,15 +188,6 @@ final class OutboxIT {
     assertThat(proxy.getAdvisors()[0].getAdvice() instanceof CacheInterceptor)
         .isEqualTo(cacheOutside);
     return instance;
-  }
-
-  @SuppressWarnings("unchecked") // The proxy has all interfaces of its target.
-  private static <T> T answering(T target, String method, Object answer) {
-    ProxyFactory proxy = new ProxyFactory(target);
-    proxy.addAdvice(
-        (MethodInterceptor)
-            call -> call.getMethod().getName().equals(method) ? answer : call.proceed());
-    return (T) proxy.getProxy();
   }
 
   private void inTransaction(Runnable body) {
@@ -457,7 +432,6 @@ final class OutboxIT {
   void onMySql_rowsAreInsertedAfterTheLastSavepoint() throws SQLException {
     Instance app = start("adopted", true, "paddock.outbox.poll-interval=1m");
     Ledger ledger = app.context.getBean(Ledger.class);
-    posingAsMySql = true;
     Runnable evict = () -> assertThat(rowsOf(() -> ledger.evict("k", () -> {}))).isZero();
     assertThat(rowsOf(() -> inTransaction(evict))).isOne();
 

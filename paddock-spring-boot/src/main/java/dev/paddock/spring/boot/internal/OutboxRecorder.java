@@ -31,7 +31,10 @@ public interface OutboxRecorder {
     record(row);
   }
 
-  /** Runs a step, which must not block, if what this thread's transaction does now is undone. */
+  /**
+   * Notes that this thread stores a value. If its transaction has begun to change cached data, and
+   * is not known to commit what it does now, the step evicts the value. It must not block.
+   */
   default void onRollback(Runnable step) {}
 
   /** Whether the following methods work. Without an outbox or its change log, they return null. */
@@ -39,7 +42,7 @@ public interface OutboxRecorder {
     return false;
   }
 
-  /** Returns the check of what this thread loads, or null if it is not in a transaction. */
+  /** Returns the check of what this thread loads, or null if it can see nothing older than now. */
   default @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
@@ -47,5 +50,12 @@ public interface OutboxRecorder {
   /** Returns the check of what this thread is about to put. */
   default @Nullable ValueCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     return null;
+  }
+
+  /** As {@link #checkOfPut}, but null unless the value may be older than the call. */
+  default @Nullable ValueCheck checkOfPutIfAbsent(
+      String name, Cache<Object, ?> engine, Object key) {
+    ValueCheck check = checkOfPut(name, engine, key);
+    return check != null && check.isAged() ? check : null;
   }
 }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -37,6 +38,9 @@ import org.springframework.util.ReflectionUtils;
 public final class SpringInternals {
   public static final String DEFAULT_WRITER =
       "org.springframework.data.redis.cache.DefaultRedisCacheWriter";
+
+  public static final String JPA_FACTORY =
+      "org.springframework.orm.jpa.AbstractEntityManagerFactoryBean";
 
   private static final Log log = Logs.of(SpringInternals.class);
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
@@ -216,10 +220,36 @@ public final class SpringInternals {
         "methods with several parameters need an explicit cache key");
   }
 
+  /**
+   * Adds to the initializer of each new EntityManager, if the bean is one of Spring's factories.
+   */
+  @SuppressWarnings("unchecked") // The factory passes it nothing but an EntityManager.
+  public static void onEntityManager(Object bean, Consumer<Object> listener) {
+    for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {
+      if (type.getName().equals(JPA_FACTORY)) {
+        Field field =
+            field(
+                bean,
+                "entityManagerInitializer",
+                Consumer.class,
+                "the outbox misses old entities of a session that is older than its transaction");
+        if (field != null) {
+          Consumer<Object> own = (Consumer<Object>) ReflectionUtils.getField(field, bean);
+          ReflectionUtils.setField(field, bean, own == null ? listener : listener.andThen(own));
+        }
+      }
+    }
+  }
+
   private static <T> @Nullable T read(Object owner, String name, Class<T> type, String loss) {
+    Field field = field(owner, name, type, loss);
+    return field == null ? null : type.cast(ReflectionUtils.getField(field, owner));
+  }
+
+  private static @Nullable Field field(Object owner, String name, Class<?> type, String loss) {
     for (Field field : ACCESSIBLE.get(owner.getClass())) {
       if (field.getName().equals(name) && ClassUtils.isAssignable(type, field.getType())) {
-        return type.cast(ReflectionUtils.getField(field, owner));
+        return field;
       }
     }
     String member = owner.getClass().getName() + "." + name;

@@ -137,11 +137,12 @@ public final class SpringCache implements Cache, NativeCaching {
       return loadAlone(key, valueLoader);
     }
     Claimant claimant = Loaders.claimantOf(valueLoader);
-    CacheLoad load = newLoad(key);
+    Object bound = bind(key);
+    CacheLoad load = newLoad(key, bound);
     try {
       Object answer =
           cache.get(
-              bind(key),
+              bound,
               new Loaders.Blocking(
                   (k, context) -> load.offer(call(valueLoader), context), claimant),
               policy.options);
@@ -178,14 +179,14 @@ public final class SpringCache implements Cache, NativeCaching {
     return !policy.transactionAware || reads.mayBeStored();
   }
 
-  private CacheLoad newLoad(Object key) {
+  private CacheLoad newLoad(Object key, Object bound) {
     return new CacheLoad(
         types,
         value -> timeToLive(key, value),
-        () ->
-            outbox().checksValues() && CacheTransaction.isActive()
-                ? outbox().checkOfLoad(cache.name(), cache, bind(key))
-                : null);
+        () -> {
+          outbox().onRollback(() -> invalidateInBackground(bound));
+          return outbox().checkOfLoad(cache.name(), cache, bound);
+        });
   }
 
   private OutboxRecorder outbox() {
@@ -294,7 +295,8 @@ public final class SpringCache implements Cache, NativeCaching {
   Function<Supplier<CompletableFuture<Object>>, CompletableFuture<Object>> retriever(Object key) {
     Object bound = bind(key);
     if (mayStore()) {
-      return valueLoader -> load(bound, newLoad(key), valueLoader, Loaders.claimantOf(valueLoader));
+      return valueLoader ->
+          load(bound, newLoad(key, bound), valueLoader, Loaders.claimantOf(valueLoader));
     }
     // Read here, so that a miss runs the method on the thread of its transaction.
     ValueWrapper found = get(key);
@@ -385,26 +387,52 @@ public final class SpringCache implements Cache, NativeCaching {
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       outbox().record(rows -> rows.invalidate(cache, bound));
-      if (!defers()) {
-        outbox().onRollback(() -> invalidateInBackground(bound));
-      }
+      noteRow(key);
     }
     ValueCheck check = outbox().checkOfPut(cache.name(), cache, bound);
-    if (defers()) {
+    AtomicBoolean undone = new AtomicBoolean();
+    if (!defers()) {
+      outbox()
+          .onRollback(
+              () -> {
+                undone.set(true);
+                invalidateInBackground(bound);
+              });
+      store(bound, plain, ttl, check);
+    }
+    if (defers() || (WriteIntent.current() != WriteIntent.FILL && isChanged(bound))) {
       CacheTransaction.begin()
           .afterCommit(
               scope(),
               identity(bound),
               () -> {
                 try {
-                  store(bound, plain, ttl, check);
+                  if (!undone.get()) {
+                    store(bound, plain, ttl, check);
+                  }
                 } catch (RuntimeException e) {
                   errors.get().handleCachePutError(e, this, key, value);
                 }
               });
-    } else {
-      store(bound, plain, ttl, check);
     }
+  }
+
+  /**
+   * A cache that writes immediately must repeat the puts that follow a row, because the row's
+   * delivery removes them. A later change of the key takes the place of that repetition.
+   */
+  private void noteRow(@Nullable Object key) {
+    if (!policy.transactionAware
+        && !OutboxRecorder.NONE.equals(outbox())
+        && CacheTransaction.isActive()) {
+      CacheTransaction.begin()
+          .afterCommit(scope(), key == null ? null : identity(bind(key)), () -> {});
+    }
+  }
+
+  private boolean isChanged(Object bound) {
+    CacheTransaction changes = CacheTransaction.current();
+    return changes != null && changes.hasTouched(scope(), identity(bound));
   }
 
   private void store(
@@ -435,11 +463,12 @@ public final class SpringCache implements Cache, NativeCaching {
     if (value != null) {
       types.expect(value.getClass());
     }
-    ValueCheck check = outbox().checkOfLoad(cache.name(), cache, bind(key));
+    Object bound = bind(key);
+    ValueCheck check = outbox().checkOfPutIfAbsent(cache.name(), cache, bound);
     CacheLoad load = new CacheLoad(types, each -> timeToLive(key, each), () -> check);
     Object found =
         cache.get(
-            bind(key),
+            bound,
             (k, context) -> {
               stored.set(true);
               return load.offer(withoutNullMarker(value), context);
@@ -448,6 +477,9 @@ public final class SpringCache implements Cache, NativeCaching {
     if (load.isUnshareable(found)) {
       // The load that this call waited for stored nothing.
       return putIfAbsent(key, value);
+    }
+    if (stored.get()) {
+      outbox().onRollback(() -> invalidateInBackground(bound));
     }
     return stored.get() ? null : new SimpleValueWrapper(isolated(found));
   }
@@ -566,7 +598,11 @@ public final class SpringCache implements Cache, NativeCaching {
                 rows.clear(cache);
               }
             });
-    return WriteIntent.current() == WriteIntent.RECORD;
+    if (WriteIntent.current() == WriteIntent.RECORD) {
+      return true;
+    }
+    noteRow(key);
+    return false;
   }
 
   private boolean defers() {
@@ -575,11 +611,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   /** Whether the calling thread's transaction has changed what this key stands for. */
   private boolean isTouched(Object key) {
-    if (!policy.transactionAware) {
-      return false;
-    }
-    CacheTransaction changes = CacheTransaction.current();
-    return changes != null && changes.hasTouched(scope(), identity(key));
+    return policy.transactionAware && isChanged(key);
   }
 
   /** Keys that are not equal, such as 1 and 1L, may still name the same entry. */

@@ -43,23 +43,37 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
             AdoptedRow.insert(rows, cache, range, null);
           }
         });
+    OwnPuts.drop(cache, range);
     if (WriteIntent.current() != WriteIntent.RECORD) {
       held.drop(range);
     }
   }
 
   @Override
-  public @Nullable Object putIfAbsent(AdoptedWrites writes, byte[] key, Command<Throwable> put)
-      throws Throwable {
+  public void beforeStore(AdoptedWrites writes, byte[] key) {
+    recorder.onRollback(
+        () -> {
+          held.drop(KeyRange.key(key));
+          writes.evictInBackground(key);
+        });
+  }
+
+  @Override
+  public @Nullable Object putIfAbsent(
+      AdoptedWrites writes, byte[] key, byte[] value, Command<Throwable> put) throws Throwable {
     OutboxDeliveries.await();
     Object present = put.send();
+    if (present != null) {
+      return present;
+    }
     AdoptedCache cache = writes.cache();
-    ValueCheck check =
-        present != null ? null : recorder.checkOfLoad(cache.name(), cache.engine(), key);
+    beforeStore(writes, key);
+    OwnPuts.add(cache, key, value);
+    ValueCheck check = recorder.checkOfPutIfAbsent(cache.name(), cache.engine(), key);
     if (check != null && !check.isCurrent().join()) {
       writes.evictInBackground(key);
     }
-    return present;
+    return null;
   }
 
   @Override
@@ -69,6 +83,7 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
     if (!background) {
       OutboxDeliveries.await();
     }
+    beforeStore(put.writes(), put.key());
     if (put.endsLoad()) {
       return;
     }
@@ -76,16 +91,12 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
     KeyRange key = KeyRange.key(put.key());
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       recorder.record(rows -> AdoptedRow.insert(rows, cache, key, put.value()));
-      recorder.onRollback(
-          () -> {
-            held.drop(key);
-            undo(put);
-          });
     }
     ValueCheck check = recorder.checkOfPut(cache.name(), cache.engine(), put.key());
     boolean fill = put.isFill();
     if (!fill) {
       held.drop(key);
+      OwnPuts.add(cache, put.key(), put.value());
     }
     if (check == null && (fill || unfinished == null)) {
       put.send();

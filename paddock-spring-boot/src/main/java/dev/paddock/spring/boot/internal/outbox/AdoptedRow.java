@@ -8,18 +8,29 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
 import dev.paddock.spring.boot.internal.writer.StoreWriters;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.util.ByteUtils;
 
@@ -28,64 +39,138 @@ import org.springframework.data.redis.util.ByteUtils;
  * payload is a kind byte, the length and UTF-8 bytes of the cache's name, for a put the SHA-256 of
  * its value, and the key or pattern.
  *
- * @param kept the digest of a value that is to stay, or no bytes
+ * <p>A clear that keeps values is never stored. It has their number, and each one's key and digest.
+ *
+ * @param kept the digests of the values that are to stay
  */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
-record AdoptedRow(String cache, KeyRange range, byte[] kept) {
+record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   private static final byte KEY = 'K';
   private static final byte PATTERN = 'C';
   private static final byte PUT = 'P';
+  private static final byte SPARING_PATTERN = 'S';
   private static final int DIGEST_BYTES = 32;
+  private static final int READ_BATCH = 250;
 
   /** Records an eviction. With a value, delivery evicts any value but that one. */
   static void insert(
       OutboxTransaction rows, AdoptedCache cache, KeyRange range, byte @Nullable [] value)
       throws SQLException {
-    byte[] name = cache.name().getBytes(UTF_8);
-    byte[] digest = value == null ? new byte[0] : digest(value);
-    byte[] key = range.bytes();
-    ByteBuffer payload =
-        ByteBuffer.allocate(1 + Integer.BYTES + name.length + digest.length + key.length);
-    payload.put(value != null ? PUT : range.isPattern() ? PATTERN : KEY);
-    payload.putInt(name.length).put(name).put(digest).put(key);
-    rows.custom(cache.engine(), AdoptedForm.leaseKey(key), payload.array());
+    AdoptedRow row =
+        new AdoptedRow(
+            cache.name(), range, value == null ? Map.of() : Map.of(range, digest(value)));
+    rows.custom(cache.engine(), AdoptedForm.leaseKey(range.bytes()), row.payload());
+  }
+
+  byte[] payload() {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    if (range.isPattern()) {
+      out.write(kept.isEmpty() ? PATTERN : SPARING_PATTERN);
+    } else {
+      out.write(kept.isEmpty() ? KEY : PUT);
+    }
+    byte[] name = cache.getBytes(UTF_8);
+    out.writeBytes(number(name.length));
+    out.writeBytes(name);
+    if (range.isPattern() && !kept.isEmpty()) {
+      out.writeBytes(number(kept.size()));
+    }
+    kept.forEach(
+        (key, digest) -> {
+          if (range.isPattern()) {
+            out.writeBytes(number(key.text().length()));
+            out.writeBytes(key.bytes());
+          }
+          out.writeBytes(digest);
+        });
+    out.writeBytes(range.bytes());
+    return out.toByteArray();
   }
 
   static AdoptedRow of(byte[] bytes) {
     ByteBuffer payload = ByteBuffer.wrap(bytes);
     byte kind = payload.get();
     String name = new String(take(payload, payload.getInt()), UTF_8);
-    byte[] kept = take(payload, kind == PUT ? DIGEST_BYTES : 0);
-    byte[] key = take(payload, payload.remaining());
-    return new AdoptedRow(name, kind == PATTERN ? KeyRange.pattern(key) : KeyRange.key(key), kept);
+    Map<KeyRange, byte[]> kept = new HashMap<>();
+    for (int left = kind == SPARING_PATTERN ? payload.getInt() : 0; left > 0; left--) {
+      kept.put(KeyRange.key(take(payload, payload.getInt())), take(payload, DIGEST_BYTES));
+    }
+    byte[] digest = take(payload, kind == PUT ? DIGEST_BYTES : 0);
+    byte[] rest = take(payload, payload.remaining());
+    KeyRange range = kind == KEY || kind == PUT ? KeyRange.key(rest) : KeyRange.pattern(rest);
+    return new AdoptedRow(name, range, kind == PUT ? Map.of(range, digest) : kept);
   }
 
-  void deliver(StoreWriters writers) {
+  void deliver(AdoptedStore store) {
+    StoreWriters writers = StoreWriters.of(store);
     for (AdoptedWrites writes : writers.of(cache)) {
-      if (kept.length == 0 || !keeps(writes.stored(range.bytes()))) {
+      if (!range.isPattern()) {
+        if (kept.isEmpty() || !keeps(range, writes.stored(range.bytes()))) {
+          writes.deleteNow(range);
+        }
+      } else if (kept.isEmpty() || !writes.writer().isDirect()) {
+        // The clear of a custom writer cannot leave anything out.
         writes.deleteNow(range);
+      } else {
+        clear(writers, store.route(), () -> intact(writes, store.route()));
       }
     }
   }
 
   /** Delivers a row of the standard writer on another connection than the application's. */
   void deliver(StoreWriters writers, FactoryRoute spare) {
-    byte[] key = range.bytes();
-    if (kept.length > 0
-        && keeps(new FactoryTransport(spare, false).get(key).toCompletableFuture().join())) {
-      return;
-    }
-    Deleter deleter = writers.deleterOn(spare, cache);
     if (range.isPattern()) {
-      deleter.revokeAll(key, spared -> false).toCompletableFuture().join();
-      deleter.deleteAll(key, new Deleter.Sweep() {}).toCompletableFuture().join();
-    } else {
-      deleter.evict(range).toCompletableFuture().join();
+      clear(writers, spare, Set::of);
+    } else if (kept.isEmpty() || !holds(spare, range).join()) {
+      writers.deleterOn(spare, cache).evict(range).toCompletableFuture().join();
     }
   }
 
-  private boolean keeps(byte @Nullable [] stored) {
-    return stored != null && Arrays.equals(digest(stored), kept);
+  /** Asks what to spare only when no earlier load can replace it any more. */
+  private void clear(StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
+    Deleter deleter = writers.deleterOn(route, cache);
+    deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
+    Set<KeyRange> spared = sparing.get();
+    Deleter.Sweep sweep =
+        new Deleter.Sweep() {
+          @Override
+          public List<byte[]> beginBatch(List<byte[]> found) {
+            return found.stream().filter(key -> !spared.contains(KeyRange.key(key))).toList();
+          }
+        };
+    deleter.deleteAll(range.bytes(), sweep).toCompletableFuture().join();
+  }
+
+  /** Returns the kept keys that hold their values, once the puts in progress have arrived. */
+  private Set<KeyRange> intact(AdoptedWrites writes, FactoryRoute route) {
+    Set<KeyRange> intact = new HashSet<>();
+    for (Iterator<KeyRange> keys = kept.keySet().iterator(); keys.hasNext(); ) {
+      Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();
+      while (keys.hasNext() && reads.size() < READ_BATCH) {
+        KeyRange key = keys.next();
+        Writes.Pending pending = writes.cache().writes().pending(key.bytes());
+        if (pending == null || pending.settled().join()) {
+          reads.put(key, holds(route, key));
+        }
+      }
+      reads.values().removeIf(held -> !held.join());
+      intact.addAll(reads.keySet());
+    }
+    return intact;
+  }
+
+  private CompletableFuture<Boolean> holds(FactoryRoute route, KeyRange key) {
+    return new FactoryTransport(route, false)
+        .get(key.bytes())
+        .thenApply(stored -> keeps(key, stored))
+        .toCompletableFuture();
+  }
+
+  private boolean keeps(KeyRange key, byte @Nullable [] stored) {
+    return stored != null && Arrays.equals(digest(stored), kept.get(key));
+  }
+
+  private static byte[] number(int value) {
+    return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
   }
 
   private static byte[] take(ByteBuffer payload, int length) {
@@ -94,7 +179,7 @@ record AdoptedRow(String cache, KeyRange range, byte[] kept) {
     return ByteUtils.getBytes(part);
   }
 
-  private static byte[] digest(byte[] value) {
+  static byte[] digest(byte[] value) {
     try {
       return MessageDigest.getInstance("SHA-256").digest(value);
     } catch (NoSuchAlgorithmException e) {

@@ -77,10 +77,7 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public void onRollback(Runnable step) {
-    OutboxRows rows = OutboxRows.current();
-    if (rows != null) {
-      rows.onRollback(step);
-    }
+    OutboxRows.onRollback(step);
   }
 
   /** Returns whether any database got the row. */
@@ -88,6 +85,7 @@ final class JdbcRecorder implements OutboxRecorder {
     if (relays.isClosed()) {
       return false;
     }
+    OutboxRows.onChange();
     boolean inserted = false;
     boolean readOnly = false;
     String reason = UNBOUND;
@@ -143,7 +141,7 @@ final class JdbcRecorder implements OutboxRecorder {
 
   @Override
   public @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
-    Long began = checksValues() ? TransactionStart.earliest(startNanos) : null;
+    Long began = checksValues() ? TransactionStart.earliest(startNanos, true) : null;
     return began == null ? null : changes.check(name, engine, key, began, ChangeLog.NOBODY, true);
   }
 
@@ -155,9 +153,9 @@ final class JdbcRecorder implements OutboxRecorder {
     }
     WriteIntent intent = WriteIntent.current();
     OutboxCall call = intent == WriteIntent.OTHER ? null : OutboxCall.putting();
-    Long began = TransactionStart.earliest(startNanos);
-    if (call != null && (began == null || call.startNanos - began < 0)) {
-      began = call.startNanos;
+    Long began = TransactionStart.earliest(startNanos, intent == WriteIntent.FILL && call != null);
+    if (call != null) {
+      began = TransactionStart.earlier(began, call.startNanos);
     }
     // A put follows its own commits, but a loaded value may precede them. So may one that
     // application code has read before an inner transaction.

@@ -104,6 +104,8 @@ final class OutboxCall {
       CURRENT.set(frame.outer);
       if (!CacheTransaction.isActive()) {
         ExpectedEvictions.clear();
+      } else if (frame.changes()) {
+        OutboxRows.onChange();
       }
       OutboxDeliveries.start(frame.postponed);
       OutboxRows.awaitDeliveriesIfReleased();
@@ -112,6 +114,19 @@ final class OutboxCall {
 
   static boolean isRunning() {
     return CURRENT.get() != null;
+  }
+
+  /** Whether this thread is inside a method that evicts or puts, and so changes cached data. */
+  static boolean isChanging() {
+    OutboxCall frame = CURRENT.get();
+    while (frame != null && !frame.changes()) {
+      frame = frame.outer;
+    }
+    return frame != null;
+  }
+
+  private boolean changes() {
+    return !call.operations().stream().allMatch(Operation::isCacheable);
   }
 
   /** The call whose result this thread is putting. An asynchronous one has returned by then. */
@@ -201,10 +216,16 @@ final class OutboxCall {
     for (Operation operation : call.operations()) {
       if (operation.getOperation() instanceof CacheEvictOperation evict) {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
-        if (postponeClears && evict.isCacheWide()) {
-          rows.postpone(() -> recordOperation(eviction, result, true), this::postpone);
-        } else {
-          recordOperation(eviction, result, evict.isCacheWide());
+        Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
+        rows.recordsEarlierEviction = evict.isBeforeInvocation();
+        try {
+          if (postponeClears && evict.isCacheWide()) {
+            rows.postpone(recording, this::postpone);
+          } else {
+            recording.run();
+          }
+        } finally {
+          rows.recordsEarlierEviction = false;
         }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);

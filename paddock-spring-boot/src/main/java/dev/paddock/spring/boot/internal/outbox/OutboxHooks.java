@@ -58,6 +58,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       }
     }
     listenTo(bean);
+    Sessions.follow(bean);
     return bean;
   }
 
@@ -91,9 +92,9 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       if (failure != null || !transaction.isNewTransaction()) {
         return;
       }
-      TransactionStart.note();
-      OutboxRows rows = OutboxRows.current();
+      OutboxRows rows = OutboxRows.active();
       if (rows != null) {
+        rows.start.onBegin();
         rows.deferInserts();
       }
     }

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.spring.boot.internal.CacheTransaction;
@@ -21,13 +23,19 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.UncategorizedSQLException;
-import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The outbox rows of one transaction, which are delivered right after its commit. */
-final class OutboxRows implements TransactionSynchronization {
+final class OutboxRows extends OncePerTransaction {
   /** The innermost transaction that this thread has suspended. */
   private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
+
+  final TransactionStart start = new TransactionStart();
+  final OwnPuts puts = new OwnPuts();
+
+  /** Set while an eviction is recorded that Spring performed before the transaction's puts. */
+  boolean recordsEarlierEviction;
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
   private final List<Postponed> postponed = new ArrayList<>();
@@ -39,7 +47,7 @@ final class OutboxRows implements TransactionSynchronization {
   private Map<Destination, OutboxTransaction> target = transactions;
   private final boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   private @Nullable OutboxRows outer;
-  private List<Object> resourcesAtSuspension = List.of();
+  private @Nullable List<Object> resourcesAtSuspension;
   private @Nullable RuntimeException failure;
   private int count;
 
@@ -48,6 +56,11 @@ final class OutboxRows implements TransactionSynchronization {
 
   /** Spring still reports an active transaction while it runs the after-commit callbacks. */
   private boolean committed;
+
+  private boolean delivering;
+
+  /** Whether the transaction has begun to change cached data, which it may then read back. */
+  private boolean changing;
 
   /** Whether a transaction that this one was suspended for has committed rows. */
   private boolean outdated;
@@ -61,18 +74,47 @@ final class OutboxRows implements TransactionSynchronization {
 
   /** Returns the rows of this thread's transaction, or null if no write can be part of one. */
   static @Nullable OutboxRows current() {
-    if (!CacheTransaction.isActive()) {
-      return null;
+    OutboxRows rows = active();
+    return rows == null ? null : rows.ifWritable();
+  }
+
+  /** As {@link #current}, but also for a transaction that is read-only or has committed. */
+  static @Nullable OutboxRows active() {
+    return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().register() : null;
+  }
+
+  /** Returns this thread's transaction if it is starting the delivery of its own rows. */
+  static @Nullable OutboxRows delivering() {
+    OutboxRows rows = active();
+    return rows != null && rows.delivering ? rows : null;
+  }
+
+  /** Returns this thread's transaction and those that it has suspended, innermost first. */
+  static List<OutboxRows> open() {
+    List<OutboxRows> open = new ArrayList<>(1);
+    OutboxRows active = active();
+    if (active != null) {
+      open.add(active);
     }
-    for (TransactionSynchronization each :
-        TransactionSynchronizationManager.getSynchronizations()) {
-      if (each instanceof OutboxRows rows) {
-        return rows.ifWritable();
-      }
+    for (OutboxRows each = SUSPENDED.get(); each != null; each = each.outer) {
+      open.add(each);
     }
-    OutboxRows rows = new OutboxRows();
-    TransactionSynchronizationManager.registerSynchronization(rows);
-    return rows.ifWritable();
+    return open;
+  }
+
+  /** Returns the open transactions in which this thread can read and write now. */
+  static List<OutboxRows> reachable() {
+    List<OutboxRows> open = open();
+    open.removeIf(each -> !each.isReachable());
+    return open;
+  }
+
+  /** Other resources, such as the application's own, may stay bound through any transaction. */
+  private boolean isReachable() {
+    return resourcesAtSuspension == null
+        || TransactionSynchronizationManager.getResourceMap().values().stream()
+            .filter(ConnectionHolder.class::isInstance)
+            .anyMatch(resourcesAtSuspension::contains);
   }
 
   /**
@@ -82,7 +124,7 @@ final class OutboxRows implements TransactionSynchronization {
   static @Nullable OutboxRows owning(@Nullable Object resource) {
     OutboxRows owner = null;
     for (OutboxRows each = SUSPENDED.get(); each != null && resource != null; each = each.outer) {
-      if (each.resourcesAtSuspension.contains(resource)) {
+      if (requireNonNull(each.resourcesAtSuspension).contains(resource)) {
         owner = each;
       }
     }
@@ -91,9 +133,8 @@ final class OutboxRows implements TransactionSynchronization {
 
   /** Whether this thread has committed rows in a new transaction since its current one began. */
   static boolean hasInnerCommit() {
-    return CacheTransaction.isActive()
-        && TransactionSynchronizationManager.getSynchronizations().stream()
-            .anyMatch(each -> each instanceof OutboxRows rows && rows.outdated);
+    OutboxRows rows = active();
+    return rows != null && rows.outdated;
   }
 
   private @Nullable OutboxRows ifWritable() {
@@ -114,15 +155,24 @@ final class OutboxRows implements TransactionSynchronization {
       target.put(destination, transaction);
     }
     row.insert(transaction);
-    if (!deferring || !locksGaps(connection)) {
+    if (!deferring) {
       transaction.flush();
     }
     count++;
     return true;
   }
 
-  void onRollback(Runnable step) {
-    rollbackSteps.add(step);
+  static void onChange() {
+    reachable().forEach(rows -> rows.changing = true);
+  }
+
+  /** Implements {@link OutboxRecorder#onRollback}. */
+  static void onRollback(Runnable step) {
+    for (OutboxRows rows : reachable()) {
+      if (rows.ifWritable() != null && (rows.changing || OutboxCall.isChanging())) {
+        rows.rollbackSteps.add(step);
+      }
+    }
   }
 
   @Override
@@ -148,18 +198,18 @@ final class OutboxRows implements TransactionSynchronization {
     if (status != STATUS_COMMITTED || !OutboxCall.isRunning()) {
       ExpectedEvictions.clear();
     }
-    if (status == STATUS_ROLLED_BACK) {
+    // Spring reports an unknown outcome for most commits that fail, such as in JPA's final flush.
+    if (status != STATUS_COMMITTED) {
       rollBackTo(0);
     }
+    TransactionStart.onEnd();
   }
 
-  /** There, an insert that is rolled back to a savepoint blocks every other writer. */
-  private static boolean locksGaps(Connection connection) throws SQLException {
-    String product = connection.getMetaData().getDatabaseProductName();
-    return "MySQL".equalsIgnoreCase(product) || "MariaDB".equalsIgnoreCase(product);
-  }
-
-  /** Promises a call of {@link #insertDeferred} after the last savepoint. */
+  /**
+   * Promises a call of {@link #insertDeferred} before the commit. The rows are then one batch, and
+   * no relay takes them from a long transaction's own delivery. On MySQL, an insert that is rolled
+   * back to a savepoint would also block every other writer.
+   */
   void deferInserts() {
     deferring = true;
   }
@@ -226,6 +276,7 @@ final class OutboxRows implements TransactionSynchronization {
 
   @Override
   public void resume() {
+    resourcesAtSuspension = null;
     SUSPENDED.set(outer);
   }
 
@@ -243,7 +294,12 @@ final class OutboxRows implements TransactionSynchronization {
       each.outdated = true;
     }
     postponed.forEach(each -> each.rows.values().forEach(each.receiver));
-    OutboxDeliveries.start(transactions.values());
+    delivering = true;
+    try {
+      OutboxDeliveries.start(transactions.values());
+    } finally {
+      delivering = false;
+    }
   }
 
   /** First, so that deferred puts keep their values and other callbacks read no old ones. */

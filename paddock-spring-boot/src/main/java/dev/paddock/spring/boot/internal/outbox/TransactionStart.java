@@ -4,88 +4,78 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import dev.paddock.spring.boot.internal.CacheTransaction;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.ResourceHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** When a transaction began, and so the earliest time of its snapshot. */
-final class TransactionStart implements TransactionSynchronization {
-
+/** When a transaction began, and so how old the data is that its thread can see. */
+final class TransactionStart {
   /** When this thread's last transaction ended. */
   private static final ThreadLocal<@Nullable Long> ENDED = new ThreadLocal<>();
 
-  /** The innermost transaction that this thread has suspended. */
-  private static final ThreadLocal<@Nullable TransactionStart> SUSPENDED = new ThreadLocal<>();
+  /** A manager that is no bean reports no start, so the end of the last transaction stands in. */
+  private @Nullable Long nanos = ENDED.get();
 
-  private final long nanos;
-  private @Nullable TransactionStart outer;
-  private List<Object> resourcesAtSuspension = List.of();
+  /** Asking may cost a round trip. */
+  private final Map<ConnectionHolder, Boolean> readsCommitted = new HashMap<>();
 
-  private TransactionStart(long nanos) {
-    this.nanos = nanos;
+  void onBegin() {
+    nanos = System.nanoTime();
   }
 
-  /** Notes that this thread's transaction has just begun. */
-  static void note() {
-    if (CacheTransaction.isActive()) {
-      TransactionSynchronizationManager.registerSynchronization(
-          new TransactionStart(System.nanoTime()));
-    }
+  static void onEnd() {
+    ENDED.set(System.nanoTime());
   }
 
   /**
-   * Returns a {@link System#nanoTime} that precedes all transactions in which this thread can read,
-   * or null if there are none. A transaction on another database leaves the enclosing one's
-   * connection bound.
+   * Returns a {@link System#nanoTime} that precedes the transactions and sessions in which this
+   * thread can read, or null if there are none.
    *
    * @param origin when the outbox started
+   * @param forLoad whether to leave out a transaction that shows a query nothing older than itself
    */
-  static @Nullable Long earliest(long origin) {
-    Long earliest = CacheTransaction.isActive() ? current(origin).nanos : null;
-    for (TransactionStart each = SUSPENDED.get(); each != null; each = each.outer) {
-      if (TransactionSynchronizationManager.getResourceMap().values().stream()
-          .anyMatch(each.resourcesAtSuspension::contains)) {
-        earliest = each.nanos;
+  static @Nullable Long earliest(long origin, boolean forLoad) {
+    Long earliest = Sessions.earliest();
+    List<OutboxRows> transactions = OutboxRows.reachable();
+    for (OutboxRows each : transactions) {
+      if (!forLoad || !each.start.seesCommits()) {
+        earliest = earlier(earliest, each.start.nanos == null ? origin : each.start.nanos);
       }
     }
     return earliest;
   }
 
-  /** A manager that is no bean reports no start, so the end of the last transaction stands in. */
-  private static TransactionStart current(long origin) {
-    for (TransactionSynchronization each :
-        TransactionSynchronizationManager.getSynchronizations()) {
-      if (each instanceof TransactionStart start) {
-        return start;
-      }
-    }
-    Long ended = ENDED.get();
-    TransactionStart start = new TransactionStart(ended == null ? origin : ended);
-    TransactionSynchronizationManager.registerSynchronization(start);
-    return start;
+  static long earlier(@Nullable Long one, long other) {
+    return one != null && one - other < 0 ? one : other;
   }
 
-  @Override
-  public void suspend() {
-    // Other resources, such as the application's own, may stay bound through any transaction.
-    resourcesAtSuspension =
+  /** Any resource but a connection may be a session that keeps what it has read, as in MyBatis. */
+  private boolean seesCommits() {
+    List<Object> resources =
         TransactionSynchronizationManager.getResourceMap().values().stream()
-            .filter(ConnectionHolder.class::isInstance)
+            .filter(ResourceHolder.class::isInstance)
             .toList();
-    outer = SUSPENDED.get();
-    SUSPENDED.set(this);
+    return !resources.isEmpty()
+        && resources.stream().allMatch(ConnectionHolder.class::isInstance)
+        && resources.stream()
+            .allMatch(
+                each ->
+                    readsCommitted.computeIfAbsent(
+                        (ConnectionHolder) each, TransactionStart::readsCommitted));
   }
 
-  @Override
-  public void resume() {
-    SUSPENDED.set(outer);
-  }
-
-  @Override
-  public void afterCompletion(int status) {
-    ENDED.set(System.nanoTime());
+  private static boolean readsCommitted(ConnectionHolder holder) {
+    try {
+      return holder.getConnection().getTransactionIsolation()
+          == Connection.TRANSACTION_READ_COMMITTED;
+    } catch (SQLException | RuntimeException unknown) {
+      return false;
+    }
   }
 }

@@ -4,13 +4,10 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
-import dev.paddock.spring.boot.internal.writer.StoreWriters;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -51,21 +48,12 @@ final class UsualDelivery implements DeliveryRoute {
     if (adopted == null) {
       throw new IllegalStateException("this outbox has no adopted caches");
     }
-    AdoptedRow.of(payload).deliver(StoreWriters.of(adopted));
+    AdoptedRow.of(payload).deliver(adopted);
   }
 
   @Override
-  public @Nullable Object keyOf(Invalidation invalidation, byte @Nullable [] custom) {
-    if (adopted == null) {
-      return null;
-    }
-    if (custom == null) {
-      return invalidation.kind() == Invalidation.Kind.KEY
-          ? List.of(invalidation.cache(), KeyRange.key(invalidation.subject()))
-          : null;
-    }
-    AdoptedRow row = AdoptedRow.of(custom);
-    return row.range().isPattern() ? null : List.of(row.cache(), row.range());
+  public byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
+    return adopted == null ? null : OwnPuts.sparedBy(adopted, invalidation, custom);
   }
 
   @Override

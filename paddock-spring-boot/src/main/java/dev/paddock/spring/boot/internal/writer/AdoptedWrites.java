@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Bypass;
@@ -101,6 +102,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         .putIfAbsent(
             this,
             key,
+            (byte[]) requireNonNull(call.getArguments()[2]),
             () -> {
               if (!new WriterKey(writer, cache, key).settle()) {
                 // The old value must not be the answer, so the caller gets the error of deleting

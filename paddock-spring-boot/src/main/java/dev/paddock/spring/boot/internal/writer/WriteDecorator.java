@@ -28,10 +28,13 @@ public interface WriteDecorator {
   }
 
   /** Returns the value that was present, or null. */
-  default @Nullable Object putIfAbsent(AdoptedWrites cache, byte[] key, Command<Throwable> put)
-      throws Throwable {
+  default @Nullable Object putIfAbsent(
+      AdoptedWrites cache, byte[] key, byte[] value, Command<Throwable> put) throws Throwable {
     return put.send();
   }
+
+  /** Precedes every write of a value. */
+  default void beforeStore(AdoptedWrites cache, byte[] key) {}
 
   default void beforeEviction(AdoptedWrites cache, KeyRange range) {}
 }

@@ -275,6 +275,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
             value -> true,
             value -> {
               byte[] bytes = (byte[]) requireNonNull(value);
+              writer.outbox().beforeStore(new AdoptedWrites(writer, cache), key);
               if (!ExpectedPut.fills(id(), bytes, ttl)) {
                 put(bytes, ttl, false);
               }

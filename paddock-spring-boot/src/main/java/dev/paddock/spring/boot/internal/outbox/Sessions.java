@@ -1,0 +1,69 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import java.lang.reflect.Method;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * When each JPA session was opened. A session answers with the entities that it has read before,
+ * and with open-in-view it outlives its transactions.
+ */
+final class Sessions {
+  private static final Map<Object, Long> OPENED = Collections.synchronizedMap(new WeakHashMap<>());
+
+  /** From a bound resource to the provider's own session. Empty without JPA. */
+  private static final List<Method> UNWRAP = unwrap();
+
+  private Sessions() {}
+
+  /** Follows the sessions of a bean, if it is Spring's factory of an EntityManagerFactory. */
+  static void follow(Object bean) {
+    SpringInternals.onEntityManager(bean, session -> OPENED.put(session, System.nanoTime()));
+  }
+
+  /** Returns when the oldest session that is bound to this thread was opened, if that is known. */
+  @SuppressWarnings("ReferenceEquality") // Whether any step has applied.
+  static @Nullable Long earliest() {
+    Long earliest = null;
+    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
+      Object session = resource;
+      for (Method step : UNWRAP) {
+        if (step.getDeclaringClass().isInstance(session)) {
+          session = ReflectionUtils.invokeMethod(step, session);
+        }
+      }
+      Long opened = session == resource ? null : OPENED.get(session);
+      if (opened != null) {
+        earliest = TransactionStart.earlier(earliest, opened);
+      }
+    }
+    return earliest;
+  }
+
+  private static List<Method> unwrap() {
+    try {
+      return List.of(
+          method("EntityManagerHolder", "getEntityManager"),
+          method("EntityManagerProxy", "getTargetEntityManager"));
+    } catch (ReflectiveOperationException | LinkageError noJpa) {
+      return List.of();
+    }
+  }
+
+  private static Method method(String type, String name) throws ReflectiveOperationException {
+    return ClassUtils.forName(
+            "org.springframework.orm.jpa." + type, Sessions.class.getClassLoader())
+        .getMethod(name);
+  }
+}
