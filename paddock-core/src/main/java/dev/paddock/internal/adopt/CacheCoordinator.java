@@ -24,6 +24,7 @@ import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.ClaimCall;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.GrantObserver;
+import dev.paddock.internal.load.GrantedLoad;
 import dev.paddock.internal.store.ClientCircuit;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -223,6 +224,15 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     } else {
       cache.events().miss(storeKey(key));
     }
+  }
+
+  @Override
+  public void onShared(Claim claim) {
+    if (claim.answer().join() instanceof GrantedLoad<?, ?> unused) {
+      unused.avoided();
+    }
+    ClaimCall<?, ?> call = (ClaimCall<?, ?>) claim;
+    cache.events().loadAvoided(call.storeKey, call.waited);
   }
 
   @Override

@@ -73,6 +73,9 @@ public interface Coordinator {
   /** Reports one of the application's own reads to listeners and meters. */
   void onRead(byte[] key, boolean hit);
 
+  /** Reports that a claim's caller has got another caller's value, and does not run its method. */
+  void onShared(Claim claim);
+
   /**
    * Returns the circuit breaker for one of the application's own reads.
    *

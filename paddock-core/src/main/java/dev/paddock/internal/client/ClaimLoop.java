@@ -183,6 +183,7 @@ public final class ClaimLoop<V> {
     if (answer instanceof Claim.Value value) {
       AppKey.Found<V> found = key.decode(value.bytes());
       if (found != null) {
+        coordinator.onShared(claim);
         return new Step<>(null, found.value());
       }
       useless = value.bytes();
@@ -227,6 +228,7 @@ public final class ClaimLoop<V> {
     if (found == null) {
       return step;
     }
+    coordinator.onShared(claim);
     load.announce();
     return new Step<>(null, found.value());
   }

@@ -33,6 +33,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   /** What a glob pattern or a hash tag could mistake. Equal replacements only cost a wait. */
   private static final Pattern SPECIAL = Pattern.compile("[^\\w.:-]");
 
+  private static final byte[] NO_KEY = {'?'};
+
   private final ForeignCaches.Shared shared;
   private final Cache cache;
   private final AdoptedCache adopted;
@@ -95,7 +97,14 @@ public final class ForeignCache implements CommitRevocations.Target {
     return ForeignCaches.isRedisson(cache.getClass());
   }
 
+  /** A call's first read. Its event has no key, because a digest would slow down every hit. */
   public Cache.@Nullable ValueWrapper read(Object key) {
+    Cache.ValueWrapper hit = readAgain(key);
+    adopted.coordinator().onRead(NO_KEY, hit != null);
+    return hit;
+  }
+
+  Cache.@Nullable ValueWrapper readAgain(Object key) {
     shared.annotated().onRead(adopted.engine().name(), cache);
     try {
       return ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(() -> cache.get(key));

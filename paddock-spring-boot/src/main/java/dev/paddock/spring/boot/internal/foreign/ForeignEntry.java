@@ -85,7 +85,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   @Override
   public @Nullable Found<Object> readAgain() {
     try {
-      return found(foreign.read(key));
+      return found(foreign.readAgain(key));
     } catch (RuntimeException e) {
       return null;
     }
