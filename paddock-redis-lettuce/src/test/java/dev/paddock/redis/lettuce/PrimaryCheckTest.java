@@ -133,26 +133,59 @@ final class PrimaryCheckTest {
   }
 
   @Test
-  void noAnswerOrNoRightOrNoConnection_letsThrough() {
+  void noAnswerInTime_letsCommandsThrough() {
+    // Shorter than the bridge, which would otherwise fail the waiting command first.
+    Duration patience = BRIDGE.dividedBy(2);
+    new PrimaryCheck(
+            environment,
+            link,
+            patience.toNanos(),
+            this::role,
+            reconnects::incrementAndGet,
+            left::add)
+        .begin(A);
+    Call<byte[]> waiting = send();
+
+    environment.advance(patience.minusMillis(1));
+    assertThat(wired).isEmpty();
+    environment.advance(Duration.ofMillis(1));
+
+    assertThat(wired).containsExactly(waiting);
+    assertThat(waiting).isNotDone();
+  }
+
+  @Test
+  void noAnswerUntilTheBridgeIsOver_failsTheWaitingCommand_andLetsLaterOnesThrough() {
     check.begin(A);
-    Call<byte[]> first = send();
+    Call<byte[]> waiting = send();
+
     environment.advance(BRIDGE);
-    assertThat(link.open()).isLessThanOrEqualTo(1);
-    assertThat(send()).isNotDone();
-    assertThat(first.isDone() || wired.contains(first)).isTrue();
-    int before = wired.size();
+    Call<byte[]> later = send();
 
-    check.lost();
-    connected(A);
-    asked.get(1).completeExceptionally(new IllegalStateException("NOPERM"));
-    sendAndForget();
-    assertThat(wired).hasSize(before + 1);
+    assertThat(waiting).isCompletedExceptionally();
+    assertThat(wired).containsExactly(later);
+    assertThat(later).isNotDone();
+  }
 
+  @Test
+  void noPermissionToAsk_letsCommandsThrough() {
+    check.begin(A);
+    Call<byte[]> waiting = send();
+
+    asked.get(0).completeExceptionally(new IllegalStateException("NOPERM"));
+
+    assertThat(wired).containsExactly(waiting);
+    assertThat(waiting).isNotDone();
+  }
+
+  @Test
+  void connectionThatCannotAsk_letsCommandsThrough() {
     closed = true;
-    check.lost();
-    connected(A);
-    sendAndForget();
-    assertThat(wired).hasSize(before + 2);
+    check.begin(A);
+    Call<byte[]> call = send();
+
+    assertThat(wired).containsExactly(call);
+    assertThat(call).isNotDone();
   }
 
   @Test
