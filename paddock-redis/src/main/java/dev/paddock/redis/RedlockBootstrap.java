@@ -4,18 +4,18 @@
  */
 package dev.paddock.redis;
 
-/** Why a group of servers is bootstrapped, see {@link RedlockLeaseStore#bootstrap}. */
+/** The reason for {@linkplain RedlockLeaseStore#bootstrap bootstrapping} Redlock's servers. */
 public enum RedlockBootstrap {
   /**
-   * The servers are new: none of them has ever granted a lease of Redlock. Refused if one of them
-   * shows traces of some, or does not answer. Takes no time.
+   * None of the servers has ever granted a Redlock lease, so there is nothing to wait for.
+   * Bootstrapping fails if a server has Redlock data or does not answer.
    */
   NEW_SERVERS,
   /**
-   * Too many of the servers have lost their memory at once, or the list of servers or the longest
-   * lease was changed, and no client with the old ones is left. Waits until every lease of before
-   * is over, which takes up to the longest lease and a few seconds. A majority has to answer; the
-   * others are readmitted later.
+   * A majority of the servers has lost its data, or the server list or the longest lease has
+   * changed. No client may still use the old settings. Bootstrapping waits for all earlier leases
+   * to expire, which takes up to the longest lease plus a few seconds. A majority must answer, and
+   * the other servers are readmitted later.
    */
   MEMORY_LOST
 }

@@ -36,35 +36,38 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases by a majority of independent Redis servers (Redlock), with fencing tokens.
+ * A lock store that needs a majority of independent Redis servers (Redlock), with fencing tokens.
+ * Applications normally get it by passing a {@code redlock://} URI to {@link
+ * dev.paddock.LeaseLock#connect(String)}.
  *
- * <p>Survives the loss of a minority of the servers, their leases and their counters. Two tokens
- * differ, and of two leases of which one was returned before the other was asked for the earlier
- * one has the smaller token: that takes no clock, only that a restarted server does not vote before
- * it knows again what it had forgotten, which each server checks in each script. That two leases do
- * not overlap in time does take clocks that run at about the same rate and are not set: a clock
- * that jumps beyond a lease lets a second holder in, and then the resource has to compare tokens.
+ * <p>Locks keep working if a minority of the servers fail or lose their data. A restarted server
+ * does not vote until the longest lease has passed and its token counters have been repaired.
  *
- * <p>A held lease is never longer than {@code leaseTimeMax}: so long a restarted server stays away
- * from votes. A group of servers has to be {@link #bootstrapAsync bootstrapped} once; until then,
- * and when a majority has lost its memory at once, no lease is granted, and the message says so.
+ * <p>The tokens of a lock are distinct. If one lease was granted before another was requested, it
+ * has the smaller token. This does not depend on clocks.
  *
- * <p>The servers are independent primaries without replicas that could take their place, with the
- * {@code maxmemory-policy} noeviction. All clients name them alike.
+ * <p>Mutual exclusion needs clocks that run at about the same rate. A clock that jumps forward can
+ * admit a second holder, so the protected resource should check tokens.
  *
- * <p>Thread-safe; nothing but {@link #open} and {@link #bootstrap} blocks. The store owns the
- * transports and closes them. A server that is slow or gone is not waited for once a majority has
- * answered, and else for one command time-out. Too few servers: a {@link StoreException}.
+ * <p>The servers must be independent primaries without failover replicas, and their {@code
+ * maxmemory-policy} must be {@code noeviction}. All clients must use the same server names. No
+ * lease is granted until you {@link #bootstrap bootstrap} the servers, which is necessary again if
+ * a majority loses its data.
  *
- * <p>After Redis' description of Redlock, <a
+ * <p>An operation ends as soon as a majority has answered. Each of its rounds waits at most one
+ * command timeout, and it fails with a {@link StoreException} if too few servers answer.
+ *
+ * <p>This class is thread-safe. Only {@link #open}, {@link #openToInspect} and {@link #bootstrap}
+ * block. The store owns its transports and closes them.
+ *
+ * <p>The algorithm and its allowance for clock drift (1% plus 2 ms) follow <a
  * href="https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Distributed Locks
- * with Redis</a>, from which the drift of clocks is taken (one per cent and 2 ms), and which has
- * neither tokens nor a memory of restarts.
+ * with Redis</a>. Paddock adds the fencing tokens and the detection of restarts.
  *
  * @since 0.1.0
  */
 public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
-  /** The longest lease by default: one minute. */
+  /** The default for the longest lease, which is one minute. */
   public static final Duration LEASE_TIME_MAX_DEFAULT = Duration.ofMinutes(1);
 
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
@@ -86,19 +89,18 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Opens a store, and waits for the servers' answers no longer than the connect time-out.
+   * Opens a store, and waits up to the connect timeout for the servers to answer.
    *
-   * @param nodes 3 to 31 independent servers; closed with the store, also when this fails
-   * @param leaseTimeMax the longest lease, 10 ms to 1 day: all clients of the group need the same
-   * @param environment clocks, timers, randomness; not closed
-   * @param options time-outs
+   * @param nodes 3 to 31 independent servers; they are closed with the store, or if opening fails
+   * @param leaseTimeMax the longest lease, 10 ms to 1 day; it must be the same in all clients
+   * @param environment supplies clocks, timers and randomness; it is not closed
+   * @param options the timeouts
    * @return the store
    * @throws IllegalArgumentException if the number of servers or the longest lease is out of range,
-   *     or a name is there twice
-   * @throws StoreException if no majority answers in time, or one of those that do is not fit: the
-   *     same server under two names, an evicting {@code maxmemory-policy}, a member of another
-   *     group
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag is
+   *     or a server name occurs twice
+   * @throws StoreException if no majority answers in time, or if a server is listed under two
+   *     names, has an evicting {@code maxmemory-policy} or belongs to another group
+   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
    */
   public static RedlockLeaseStore open(
@@ -119,13 +121,13 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   /**
    * Opens a store without blocking.
    *
-   * @param nodes 3 to 31 independent servers; closed with the store, also when this fails
-   * @param leaseTimeMax the longest lease, 10 ms to 1 day: all clients of the group need the same
-   * @param environment clocks, timers, randomness; not closed
-   * @param options time-outs
-   * @return the store; completes exceptionally with a {@link StoreException} as {@link #open}
-   *     throws it
-   * @throws IllegalArgumentException as {@link #open}
+   * @param nodes 3 to 31 independent servers; they are closed with the store, or if opening fails
+   * @param leaseTimeMax the longest lease, 10 ms to 1 day; it must be the same in all clients
+   * @param environment supplies clocks, timers and randomness; it is not closed
+   * @param options the timeouts
+   * @return the store, or a stage that fails with the {@link StoreException} that {@link #open}
+   *     would throw
+   * @throws IllegalArgumentException for the same reasons as {@link #open}
    */
   public static CompletionStage<RedlockLeaseStore> openAsync(
       List<RedlockNode> nodes,
@@ -144,18 +146,17 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Opens a store for looking at leases, and for releasing one by its owner: with whichever servers
-   * answer within the connect time-out, be they a majority and fit to vote or not. {@link #inspect}
-   * says of each what is wrong with it. Servers that do not remember are not readmitted.
+   * Opens a store for tools that inspect leases or release one by its owner. It opens even without
+   * a majority, and {@link #inspect} reports each server's problem. It readmits no server.
    *
-   * @param nodes 3 to 31 independent servers; closed with the store, also when this fails
-   * @param leaseTimeMax the longest lease of the group, 10 ms to 1 day: with another one servers
-   *     count as members of another group
-   * @param environment clocks, timers, randomness; not closed
-   * @param options time-outs
+   * @param nodes 3 to 31 independent servers; they are closed with the store, or if opening fails
+   * @param leaseTimeMax the longest lease of the group, 10 ms to 1 day; with any other value, the
+   *     servers are reported as members of another group
+   * @param environment supplies clocks, timers and randomness; it is not closed
+   * @param options the timeouts
    * @return the store
-   * @throws IllegalArgumentException as {@link #open}
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag is
+   * @throws IllegalArgumentException for the same reasons as {@link #open}
+   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
    */
   public static RedlockLeaseStore openToInspect(
@@ -185,18 +186,18 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Lets servers vote that do not remember: at the first start of a group, or when so many of its
-   * servers have lost their memory at once that they can't be readmitted by the others. Does
-   * nothing if a majority votes already. Blocks until it is done.
+   * Prepares the servers to grant leases, and blocks until they are ready. Call it before the first
+   * use, and after a majority has lost its data. It does nothing if a majority already votes.
    *
    * @param nodes as for {@link #open}; closed when this returns
    * @param leaseTimeMax as for {@link #open}
-   * @param occasion why, and so whether leases of before have to be waited for
-   * @param environment clocks, timers; not closed
-   * @param options time-outs
-   * @throws IllegalArgumentException as {@link #open}
-   * @throws StoreException if it failed, with what to do; it may be repeated at any time
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag is
+   * @param occasion the reason, which decides whether earlier leases must expire first
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
+   * @throws IllegalArgumentException for the same reasons as {@link #open}
+   * @throws StoreException if bootstrapping fails; the message says what to do, and it is safe to
+   *     try again
+   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
    */
   public static void bootstrap(
@@ -217,15 +218,16 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * As {@link #bootstrap}, without blocking.
+   * Prepares the servers as {@link #bootstrap} does, without blocking.
    *
    * @param nodes as for {@link #open}; closed when this completes
    * @param leaseTimeMax as for {@link #open}
-   * @param occasion why, and so whether leases of before have to be waited for
-   * @param environment clocks, timers; not closed
-   * @param options time-outs
-   * @return how many servers vote now; completes exceptionally with a {@link StoreException}
-   * @throws IllegalArgumentException as {@link #open}
+   * @param occasion the reason, which decides whether earlier leases must expire first
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
+   * @return the number of servers that vote now, or a stage that fails with a {@link
+   *     StoreException}
+   * @throws IllegalArgumentException for the same reasons as {@link #open}
    */
   public static CompletionStage<Integer> bootstrapAsync(
       List<RedlockNode> nodes,
@@ -305,7 +307,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     return Duration.ofMillis(group.leaseMillisMax());
   }
 
-  /** Two: one for the votes, one for the commit. */
+  /** Allows two command timeouts: one for the votes and one for the commit. */
   @Override
   public Duration patience(Duration commandTimeout) {
     return commandTimeout.multipliedBy(2).plus(PATIENCE_MORE);
@@ -341,11 +343,10 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Frees a lease on all servers; those that do not answer are asked again in the background.
+   * Releases a lease on all servers, and retries in the background on those that do not answer.
    *
-   * @return true once a majority has freed it; false once a majority says that it is not this
-   *     owner's, so that it can't have been held; fails with an unknown outcome if all have
-   *     answered, or had their time, and it is neither
+   * @return true once a majority has released it, or false once a majority reports that this owner
+   *     does not hold it; without either majority, the stage fails with an unknown outcome
    */
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
@@ -364,7 +365,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : extensions.expireAfter(name, owner, millis);
   }
 
-  /** Ready once a majority of the servers delivers hints. */
+  /** Subscribes on all servers. The subscription is ready once a majority has confirmed it. */
   @Override
   public HintSubscription subscribe(String name, Runnable onHint) {
     return group.isClosed() ? NoHints.INSTANCE : RedlockHints.subscribe(group, name, onHint);
