@@ -12,11 +12,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/** Formats a run for the documentation. Each result appears on one page. */
+/** Formats the leading results of a run, and its comparison of libraries, for the documentation. */
 final class MarkdownTables {
   private static final List<String> COLUMNS =
       List.of("Benchmark", "Paddock", "Baseline", "Ratio (95% interval)", "Target");
@@ -24,41 +22,27 @@ final class MarkdownTables {
   private MarkdownTables() {}
 
   static String performance(Results results) {
-    JsonReport run = results.run();
-    List<Line> locks = new ArrayList<>(select(run, Figure.LEASE, Figure.CONTENTION));
-    List<Line> cache = new ArrayList<>(run.lines());
-    cache.removeAll(locks);
-    cache.removeAll(select(run, Figure.OUTAGE, Figure.LIBRARIES, Figure.BULK));
-    cache.removeIf(KeyResult::includes);
-    locks.removeIf(KeyResult::includes);
-    return keyResults(run.lines())
-        + "\n"
-        + summary(results)
-        + "\n## Other results\n"
-        + "\n![Ratios of Paddock to its baselines, with targets](../"
-        + Publication.CHART
-        + ")\n"
-        + "\n### Caching\n\n"
-        + list(cache)
-        + "\n### Locks\n\n"
-        + list(locks)
-        + "\n### Outages\n\n"
-        + matrix(
-            select(run, Figure.OUTAGE),
-            "Target",
-            MarkdownTables::target,
-            line -> Table.paddock(line) + miss(line));
+    return keyResults(results.run().lines()) + "\n" + summary(results);
   }
 
+  /** Lays out the results labeled "metric: library", with a column for each library. */
   static String comparison(JsonReport run) {
-    return matrix(
-        select(run, Figure.LIBRARIES), "Paddock", Table::paddock, MarkdownTables::library);
-  }
-
-  static String bulk(JsonReport run) {
-    StringBuilder table = header(List.of("Keys", "Time"));
-    for (Line line : select(run, Figure.BULK)) {
-      table.append(row(List.of(line.label(), Table.paddock(line))));
+    Set<String> columns = new LinkedHashSet<>(List.of("Metric", "Paddock"));
+    Map<String, Map<String, String>> rows = new LinkedHashMap<>();
+    for (Line line : run.lines()) {
+      if (!line.figure().equals(Figure.LIBRARIES.title())) {
+        continue;
+      }
+      String[] label = line.label().split(": ", 2);
+      columns.add(label[1]);
+      rows.computeIfAbsent(
+              label[0],
+              metric -> new HashMap<>(Map.of("Metric", metric, "Paddock", Table.paddock(line))))
+          .put(label[1], library(line));
+    }
+    StringBuilder table = header(List.copyOf(columns));
+    for (Map<String, String> cells : rows.values()) {
+      table.append(row(columns.stream().map(column -> cells.getOrDefault(column, "")).toList()));
     }
     return table.toString();
   }
@@ -74,7 +58,7 @@ final class MarkdownTables {
     text.append(
         String.format(
             Locale.ROOT,
-            "Paddock **missed %d of %d targets**.",
+            "Over all benchmarks, Paddock **missed %d of %d targets**.",
             lines.stream().filter(Line::missed).count(),
             lines.stream().filter(Line::hasVerdict).count()));
     long unresolved = lines.stream().filter(line -> Boolean.FALSE.equals(line.resolved())).count();
@@ -105,45 +89,11 @@ final class MarkdownTables {
     return figures.stream().collect(Collectors.joining("`, `", "`", "`"));
   }
 
-  private static List<Line> select(JsonReport run, Figure... benchmarks) {
-    List<String> names = Stream.of(benchmarks).map(Figure::title).toList();
-    return run.lines().stream().filter(line -> names.contains(line.figure())).toList();
-  }
-
   private static String keyResults(List<Line> lines) {
     StringBuilder table = header(COLUMNS);
     for (KeyResult result : KeyResult.ALL) {
       String name = result.description() + " (`" + result.row().figure().title() + "`)";
       result.in(lines).ifPresent(line -> table.append(row(name, line)));
-    }
-    return table.toString();
-  }
-
-  private static String list(List<Line> lines) {
-    StringBuilder table = header(COLUMNS);
-    lines.forEach(line -> table.append(row(Table.name(line), line)));
-    return table.toString();
-  }
-
-  /** Lays out results labeled "row: column", after one column that is common to each row. */
-  private static String matrix(
-      List<Line> lines,
-      String commonTitle,
-      Function<Line, String> common,
-      Function<Line, String> cell) {
-    Set<String> columns = new LinkedHashSet<>(List.of("Metric", commonTitle));
-    Map<String, Map<String, String>> rows = new LinkedHashMap<>();
-    for (Line line : lines) {
-      String[] label = line.label().split(": ", 2);
-      columns.add(label[1]);
-      rows.computeIfAbsent(
-              label[0],
-              metric -> new HashMap<>(Map.of("Metric", metric, commonTitle, common.apply(line))))
-          .put(label[1], cell.apply(line));
-    }
-    StringBuilder table = header(List.copyOf(columns));
-    for (Map<String, String> cells : rows.values()) {
-      table.append(row(columns.stream().map(column -> cells.getOrDefault(column, "")).toList()));
     }
     return table.toString();
   }

@@ -19,7 +19,6 @@ final class Publication {
   static final String CHART = "images/benchmark.svg";
   static final String PERFORMANCE = "reference/performance.md";
   static final String COMPARISON = "reference/comparison.md";
-  static final String BULK = "guides/bulk.md";
   static final String BEGIN = "<!-- benchmark:begin -->";
   static final String END = "<!-- benchmark:end -->";
 
@@ -59,7 +58,6 @@ final class Publication {
     files.put(docs.resolve(CHART), Chart.draw(run.lines()));
     fill(files, docs.resolve(PERFORMANCE), MarkdownTables.performance(results));
     fill(files, docs.resolve(COMPARISON), MarkdownTables.comparison(run));
-    fill(files, docs.resolve(BULK), MarkdownTables.bulk(run));
     return files;
   }
 

@@ -33,7 +33,7 @@ final class PublicationTest {
   @BeforeEach
   void createPagesAndRun() throws IOException {
     Files.createDirectory(docs.resolve("images"));
-    for (String page : List.of(Publication.PERFORMANCE, Publication.COMPARISON, Publication.BULK)) {
+    for (String page : List.of(Publication.PERFORMANCE, Publication.COMPARISON)) {
       Files.createDirectories(docs.resolve(page).getParent());
       Files.writeString(docs.resolve(page), PAGE);
     }
@@ -43,12 +43,12 @@ final class PublicationTest {
   }
 
   @Test
-  void tables_showResultsAndMisses_andKeepTheProse() throws IOException {
+  void tables_showTheLeadingResultsAndCountAllMisses_andKeepTheProse() throws IOException {
     set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
     set(Rows.SPRING_16, pairs(10_000, 9_481));
     set(LibraryMetric.NEAR_1.row(Way.CAFFEINE), pairs(1000, 700));
     set(Outages.rows(Scale.quickRun(1)).get(6), pairs(1, 7));
-    set(Rows.SPRING_1, pairs(100, 90, 93, 110));
+    set(Rows.HIT_16, pairs(100, 90, 93, 110));
     set(Rows.BULK_COLD, pairs(1, 640));
     lines.replaceAll(line -> Rows.FILLS_RECIPE.matches(line) ? Rows.FILLS_RECIPE.of(8000) : line);
 
@@ -57,8 +57,8 @@ final class PublicationTest {
     assertThat(read(Publication.PERFORMANCE))
         .startsWith("Before\n")
         .endsWith("\nAfter\n")
-        .doesNotContain("obsolete", "Caffeine", "640 ms", "| spring: hit, 16 threads")
-        .containsSubsequence("| Spring: loads", "| Lock:", "## Other results", "| hit: 1 thread")
+        .doesNotContain("obsolete", "Caffeine", "640 ms", "hit, 1 thread", "fills", "frozen")
+        .containsSubsequence("| Spring: loads", "| Java API:", "| Lock:")
         .contains(
             "`the command`",
             "2 cores (the machine)",
@@ -66,19 +66,16 @@ final class PublicationTest {
             "| Java API: from a load's end to a waiter's answer (`herd`) | 3 ms | 2 ms | 1.50× (1.25-4.00) | ≤1.2× **missed** |",
             "| Spring: hits, 16 threads (`spring`) | 9,481/s | 10,000/s | 0.9481× | ≥0.95× **missed** |",
             "| Lock: acquire and release, uncontended (`lease`) | 1.25 µs | 1 µs | 1.25× | ≤1.25× |",
-            "| spring: hit, 1 thread | 93/s | 100/s | no measurable difference (0.90-1.10) | unresolved |",
-            "to resolve another 1.",
-            "| fills: polling lock |  | 8,000/s |  |  |",
-            "| Metric | Target | frozen | killed | read-only | out of memory |",
-            "| failed calls | ≤0 | 0 | 7 **missed** | 0 | 0 |");
+            "| Java API: hits, against Lettuce's GET (`hit`) | 93/s | 100/s | no measurable difference (0.90-1.10) | unresolved |",
+            "to resolve another 1.");
     assertThat(read(Publication.COMPARISON))
         .contains(
             "| Metric | Paddock | Caffeine | Spring | Spring locking | Redisson | JetCache |",
             "| near hit, 1 thread | 700/s | 1,000/s<br>0.70×<br>target ≥0.8× **missed** |  |  | 1/s");
-    assertThat(read(Publication.BULK)).contains("| cold | 640 ms |");
+    assertThat(stored()).contains(Rows.BULK_COLD.of(pairs(1, 640)), Rows.FILLS_RECIPE.of(8000));
     assertThat(read(Publication.CHART))
-        .contains("≤1.2× missed", "≥0.8× missed")
-        .doesNotContain("spring: hit, 1 thread");
+        .contains("≤1.2× missed", "≥0.8× missed", "hit: 64 threads")
+        .doesNotContain("hit: 16 threads");
   }
 
   @Test
@@ -87,7 +84,7 @@ final class PublicationTest {
     assertThat(publish()).isZero();
 
     assertThat(Publication.render(docs.resolve(Publication.JSON), docs))
-        .hasSize(5)
+        .hasSize(4)
         .allSatisfy((file, text) -> assertThat(file).content(UTF_8).isEqualTo(text));
   }
 
@@ -107,8 +104,8 @@ final class PublicationTest {
             "`the command` ran at noon on 2 cores (the machine)",
             "For `spring-miss`, `second` ran at dusk on 8 cores (another machine)",
             "| Spring: misses of a 1 ms method, 16 threads (`spring-miss`) | 7/s | 14/s | 0.50× |  |",
-            "| jedis: 1 thread | 0.85/s | 1/s | 0.85× | ≥0.85× |");
-    assertThat(Json.read(read(Publication.JSON), JsonReport.class).lines()).hasSameSizeAs(complete);
+            "| Lock: acquire and release, uncontended (`lease`) | 1.25 µs | 1 µs | 1.25× | ≤1.25× |");
+    assertThat(stored()).hasSameSizeAs(complete);
   }
 
   @Test
@@ -121,10 +118,14 @@ final class PublicationTest {
 
     assertThat(read(Publication.PERFORMANCE))
         .contains("For `memory`, `third` ran", "For `hit`, `spring`, `fourth` ran")
-        .contains("| hit: 1 thread | 7/s", "heap retained after 1,000,000 keys")
-        .containsOnlyOnce("| hit: 1 thread |")
-        .containsSubsequence("| hit: 1 thread", "| hot-key:", "| spring:", "| memory:", "| join:")
-        .doesNotContain("`second`", "30,000 keys");
+        .containsOnlyOnce("(`hit`) | 7/s")
+        .doesNotContain("`second`");
+    assertThat(stored().stream().map(Table::name))
+        .containsOnlyOnce("hit: 1 thread")
+        .contains("memory: heap retained after 1,000,000 keys")
+        .noneMatch(name -> name.contains("30,000 keys"));
+    assertThat(stored().stream().map(Line::figure))
+        .containsSubsequence("hit", "hot-key", "spring", "memory", "join");
     assertThat(Publication.render(docs.resolve(Publication.JSON), docs))
         .allSatisfy((file, text) -> assertThat(file).content(UTF_8).isEqualTo(text));
 
@@ -170,8 +171,8 @@ final class PublicationTest {
 
   @Test
   void pageWithoutMarkers_isRefused() throws IOException {
-    Files.writeString(docs.resolve(Publication.BULK), Publication.BEGIN);
-    assertRefused(publish(), "bulk.md needs one");
+    Files.writeString(docs.resolve(Publication.COMPARISON), Publication.BEGIN);
+    assertRefused(publish(), "comparison.md needs one");
   }
 
   @ParameterizedTest
@@ -221,6 +222,10 @@ final class PublicationTest {
   private int publish(String json) throws IOException {
     Path file = Files.writeString(docs.resolve("run.json"), json);
     return Publication.publish(file, docs, new PrintStream(messages, true, UTF_8));
+  }
+
+  private List<Line> stored() throws IOException {
+    return Json.read(read(Publication.JSON), JsonReport.class).lines();
   }
 
   private String read(String file) throws IOException {
