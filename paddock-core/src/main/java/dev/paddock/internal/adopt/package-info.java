@@ -12,6 +12,11 @@
  *   <li>{@code RefreshSchedule} finds the hits that are due for an early refresh, and {@code
  *       AdoptedRefreshes} runs it.
  * </ul>
+ *
+ * <p>A caller whose own read has failed shares a load only with callers like it. In a common
+ * flight, it would wait for a lease request that is about to time out, and could get a stored value
+ * whose eviction has failed. Replays also fence ordinary flights on every attempt, which would end
+ * all sharing after one failed clear.
  */
 @NullMarked
 package dev.paddock.internal.adopt;

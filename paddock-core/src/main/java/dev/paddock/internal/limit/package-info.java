@@ -16,6 +16,11 @@
  * another process. A queued load can therefore hold a lease that others wait for, and reports name
  * such keys. A queued refresh of one moves ahead in the queue. If a permit holder needs the key,
  * the queued load releases its lease.
+ *
+ * <p>The permit that is reserved for callers with a database connection is a limit of its own. With
+ * equal shares of one limit, a process whose share is stuck waiting for its pool would never get
+ * another permit. It is reserved from the start, because by the time it is needed every permit may
+ * be stuck.
  */
 @NullMarked
 package dev.paddock.internal.limit;
