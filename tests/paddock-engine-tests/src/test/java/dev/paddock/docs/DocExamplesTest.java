@@ -29,6 +29,10 @@ final class DocExamplesTest {
   /** Names that are neither the source of pages nor of tests. */
   private static final Set<String> SKIPPED = Set.of("target", ".git", "node_modules");
 
+  /** Quoted text that Redis, another library or another tool defines. */
+  private static final Set<String> FOREIGN_MESSAGES =
+      Set.of("SLF4J: Failed to load class", "StaticLoggerBinder", "npm run build");
+
   private static Path root() {
     Path folder = Path.of("").toAbsolutePath();
     while (folder != null && !Files.isDirectory(folder.resolve(".mvn"))) {
@@ -133,6 +137,31 @@ final class DocExamplesTest {
   }
 
   @Test
+  void messages_thatThePagesQuote_occurInTheCode() throws IOException {
+    StringBuilder code = new StringBuilder();
+    for (Path source : files(DocExamplesTest::isShippedSource)) {
+      code.append(Pages.literals(text(source)));
+    }
+    List<String> missing = new ArrayList<>();
+    int messages = 0;
+    for (Path page : pages()) {
+      for (String message : Pages.messages(text(page))) {
+        messages++;
+        if (code.indexOf(message) < 0 && !FOREIGN_MESSAGES.contains(message)) {
+          missing.add(ROOT.relativize(page) + ": " + message);
+        }
+      }
+    }
+    assertThat(missing).as("messages that no code produces").isEmpty();
+    assertThat(messages).as("messages found").isGreaterThanOrEqualTo(30);
+  }
+
+  private static boolean isShippedSource(Path path) {
+    String name = path.toString();
+    return name.startsWith("paddock-") && name.endsWith(".java") && !name.contains("/src/test/");
+  }
+
+  @Test
   void readme_inItsFirstParagraph_saysThatProtectionIsAcrossProcesses() throws IOException {
     String paragraph = Pages.firstParagraph(text(ROOT.resolve("README.md")));
     assertThat(paragraph)
@@ -172,7 +201,7 @@ final class DocExamplesTest {
   }
 
   @Test
-  void knownFaults_nameTestsThatExist() throws IOException {
+  void testNames_onTheVerificationPage_exist() throws IOException {
     List<String> missing = new ArrayList<>();
     Set<String> named = Pages.testNames(text(ROOT.resolve("docs/internals/verification.md")));
     List<Path> sources =

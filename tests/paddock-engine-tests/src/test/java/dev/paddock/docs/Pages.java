@@ -30,6 +30,11 @@ final class Pages {
       Pattern.compile("(?:redis\\.p?call|\\bwrite)\\(\\s*'([A-Z]+)'");
   private static final Pattern TEST_NAME =
       Pattern.compile("`([A-Z]\\w*(?:Test|IT|Tck)(?:#\\w+)?)`");
+  private static final Pattern PHRASE = Pattern.compile("[A-Za-z][a-z']*( [a-z']+){2,}");
+  private static final Pattern JAVA_TEXT =
+      Pattern.compile(
+          "//[^\n]*|/\\*.*?\\*/|'(?:\\\\.|[^'])'|\"\"\"(.*?)\"\"\"|(\\+\\s*)?\"((?:[^\"\\\\]++|\\\\.)*+)\"\\s*",
+          Pattern.DOTALL);
 
   private Pages() {}
 
@@ -189,5 +194,44 @@ final class Pages {
       names.add(name.group(1));
     }
     return names;
+  }
+
+  /**
+   * Returns the messages that a page quotes: the code spans in a table's first column if its title
+   * is "Message contains", and any other code span of three or more plain words.
+   */
+  static Set<String> messages(String page) {
+    Set<String> messages = new TreeSet<>();
+    boolean inTable = false;
+    for (String line : prose(page)) {
+      inTable = line.startsWith("| Message contains |") || (inTable && line.startsWith("|"));
+      Matcher span = CODE_SPAN.matcher(line);
+      while (span.find()) {
+        String text = line.substring(span.start() + 1, span.end() - 1);
+        if ((inTable && span.start() < line.indexOf('|', 1)) || PHRASE.matcher(text).matches()) {
+          messages.add(text);
+        }
+      }
+    }
+    return messages;
+  }
+
+  /**
+   * Returns the string literals of Java source, one per line, joining those that it concatenates.
+   */
+  static String literals(String source) {
+    StringBuilder literals = new StringBuilder();
+    Matcher text = JAVA_TEXT.matcher(source);
+    int lastEnd = -1;
+    while (text.find()) {
+      if (text.group(1) != null) {
+        literals.append('\n').append(text.group(1));
+      } else if (text.group(3) != null) {
+        boolean continues = text.group(2) != null && text.start() == lastEnd;
+        literals.append(continues ? "" : "\n").append(text.group(3));
+        lastEnd = text.end();
+      }
+    }
+    return literals.toString();
   }
 }

@@ -124,4 +124,31 @@ final class PagesTest {
     assertThat(Pages.testNames("| `FooTest` | `BarIT#a_b_c` | `CacheEngine` | BazTest |"))
         .containsExactly("BarIT#a_b_c", "FooTest");
   }
+
+  @Test
+  void messages_inTheirColumnOrAsAPhrase_areFound() {
+    String page =
+        """
+        | Message contains | Fix |
+        |---|---|
+        | `NOPERM`, `TLS failed` | Raise `maxWait` |
+
+        | `FooException` | It says `failed a moment ago`; run `lease show NAME` |
+        """;
+
+    assertThat(Pages.messages(page)).containsExactly("NOPERM", "TLS failed", "failed a moment ago");
+  }
+
+  @Test
+  void literals_areJoinedWhereConcatenated_andLeaveOutComments() {
+    String source =
+        """
+        // "in a comment"
+        /** "in Javadoc" */
+        warn('"', "redis://host is"
+            + " down for " + time + " ms");
+        """;
+
+    assertThat(Pages.literals(source)).isEqualTo("\nredis://host is down for \n ms");
+  }
 }
