@@ -22,6 +22,9 @@
  *       TrafficHistory}, and {@code TrafficReport} compares it with the control.
  *   <li>What must hold: {@code Invariant}; {@code Truth}, {@code FillRules}, {@code LeaseRules} and
  *       {@code Linearizability} check it; {@code Violation}, {@code Found}.
+ *   <li>{@code ClaimHistory} checks the reads and writes of adopted keys, {@code HedgeRules} hedged
+ *       loads, {@code RefreshRules} early refreshes, and {@code PoolCycle} a load limit beside a
+ *       connection pool.
  *   <li>The command: {@code SimulateCommand}, {@code Simulator} (runs many, and shrinks), {@code
  *       Trace} and {@code Texts} (for people).
  *   <li>Deliberate breaks: {@code Mutation} lists them, {@code MutantLoader} and {@code MutantRun}
