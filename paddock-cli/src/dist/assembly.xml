@@ -16,6 +16,25 @@
     </file>
     <file>
       <source>../LICENSE</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>src/dist/THIRD-PARTY.txt</source>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>src/main/resources/dev/paddock/cli/lab/web/third-party.txt</source>
+      <outputDirectory>licenses</outputDirectory>
+      <destName>uplot.txt</destName>
+      <fileMode>0644</fileMode>
     </file>
   </files>
+  <fileSets>
+    <fileSet>
+      <directory>src/dist/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+  </fileSets>
 </assembly>
