@@ -5,6 +5,7 @@
 package dev.paddock;
 
 import java.time.Duration;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,8 @@ public interface CacheAside<K, V> {
    *
    * <p>If Redis is down or slow, the call still succeeds, but each process loads keys
    * independently. If the stored value cannot be deserialized, the call throws the serializer's
-   * exception and leaves the value alone.
+   * exception and leaves the value alone. A result that cannot be serialized is returned, but not
+   * stored.
    *
    * @param <T> the type of this key's value. As in a cast, a stored value of another type causes a
    *     {@link ClassCastException}
@@ -67,6 +69,39 @@ public interface CacheAside<K, V> {
   <T extends V, E extends Exception> @Nullable T get(K key, ValueLoader<T, E> loader) throws E;
 
   /**
+   * Like {@link #get(Object, Duration, ValueLoader)}, but a policy decides which stored values are
+   * hits, and whether and for how long a loaded value is stored.
+   *
+   * <p>One caller in all processes replaces a value that the policy rejects. A result that is not
+   * stored goes only to the caller that loaded it, as a null result does.
+   *
+   * <p>The default implementation, for test doubles, calls {@code get} and {@code put}, and shares
+   * no load. A decorator must override it.
+   *
+   * @param <T> the type of this key's value
+   * @param <E> the checked exception of the loader, if it has one
+   * @throws E if the loader throws it
+   */
+  @SuppressWarnings("unchecked") // The policy has checked the type.
+  default <T extends V, E extends Exception> @Nullable T getWith(
+      K key, ValuePolicy<T> policy, ValueLoader<T, E> loader) throws E {
+    V stored = this.<V, RuntimeException>get(key, () -> null);
+    if (policy.isHit(stored)) {
+      return (T) stored;
+    }
+    T value = loader.load();
+    if (value != null) {
+      Duration timeToLive = policy.timeToLiveOf(value);
+      if (timeToLive == null) {
+        put(key, value);
+      } else if (!timeToLive.isZero()) {
+        put(key, value, timeToLive);
+      }
+    }
+    return value;
+  }
+
+  /**
    * Stores a value as {@code SET} does, and stops loads in progress from overwriting it.
    *
    * <p>If Redis fails, this method throws, and Paddock removes the old value once Redis is back.
@@ -89,6 +124,26 @@ public interface CacheAside<K, V> {
    * exception is a {@link StoreException}, or in Spring that of the template.
    */
   void delete(K key);
+
+  /**
+   * Like {@link #delete} for several keys, which are sent in batches. Characters such as {@code *}
+   * have no special meaning here.
+   */
+  default void deleteAll(Collection<? extends K> keys) {
+    keys.forEach(this::delete);
+  }
+
+  /**
+   * Like {@link #delete} for all keys that match a pattern, including those that are missing
+   * because they are being loaded. It scans the whole database in batches, and leaves Paddock's own
+   * {@code pdk:} keys alone.
+   *
+   * @param pattern a Redis glob pattern, such as {@code user:*}. It is serialized as a key is
+   * @throws UnsupportedOperationException by default
+   */
+  default void deleteMatching(K pattern) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot list its keys");
+  }
 
   /**
    * Loads a value from its source, such as a database.

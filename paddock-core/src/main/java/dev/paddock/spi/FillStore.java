@@ -325,6 +325,21 @@ public interface FillStore {
   }
 
   /**
+   * Lists some of the keys that match a pattern, on any shard. Only the {@link #adopted} view needs
+   * it. A whole scan finds each key that exists throughout, possibly more than once.
+   *
+   * @param pattern a Redis glob pattern
+   * @param leased whether to list the keys that have a lease record instead of those with a value.
+   *     Those may include keys that do not match
+   * @param cursor null for the first step
+   * @return the step; by default it fails
+   */
+  default CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
+    return CompletableFuture.failedFuture(
+        new UnsupportedOperationException(getClass().getName() + " cannot list its keys"));
+  }
+
+  /**
    * Returns a view of this store for {@link dev.paddock.CacheAside}. It shares the connection, and
    * keeps an application's own bytes at the application's own keys. Only the Redis stores have one.
    *

@@ -22,6 +22,7 @@ import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.KeyPage;
 import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.PermitListener;
 import dev.paddock.spi.PermitReply;
@@ -513,6 +514,13 @@ public final class RedisFillStore implements FillStore {
     return closed.get()
         ? CompletableFuture.failedFuture(Failures.closed("CHANGE_LOG", key))
         : ChangeLogCalls.call(scripts, key, requests);
+  }
+
+  @Override
+  public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
+    return form == ValueForm.ADOPTED
+        ? new KeyScan(transport, scripts, pattern, leased).step(cursor)
+        : FillStore.super.scan(pattern, leased, cursor);
   }
 
   @Override

@@ -4,7 +4,6 @@
  */
 package dev.paddock.testkit;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -38,7 +37,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.luaj.vm2.Prototype;
 
@@ -485,7 +483,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         }
         yield "OK";
       }
-      case "KEYS" -> matching(words[1]);
+      case "KEYS" -> keyspace.matching(words[1], clockMillis());
       case "CLIENT" -> {
         if (words.length >= 3 && "PAUSE".equalsIgnoreCase(new String(words[1], UTF_8))) {
           pausedUntilMillis = clockMillis() + Long.parseLong(new String(words[2], UTF_8));
@@ -509,19 +507,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         yield reply;
       }
     };
-  }
-
-  private Object matching(byte[] pattern) {
-    // Of the glob syntax, only * is modeled.
-    String quoted = Pattern.quote(new String(pattern, ISO_8859_1));
-    Pattern wanted = Pattern.compile(quoted.replace("*", "\\E.*\\Q"), Pattern.DOTALL);
-    List<Object> all = new ArrayList<>();
-    for (StoreKey key : keyspace.snapshot(clockMillis()).keySet()) {
-      if (wanted.matcher(new String(key.bytes(), ISO_8859_1)).matches()) {
-        all.add(key.bytes());
-      }
-    }
-    return all;
   }
 
   private static String name(byte[][] words) {

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,6 +174,7 @@ final class RedisKeyspace {
     all.put("SPUBLISH", new Command(3, Access.NONE, false, (s, c, w) -> publish(c, w, true)));
     all.put("INFO", new Command(-1, Access.NONE, false, RedisKeyspace::info));
     all.put("DBSIZE", new Command(1, Access.NONE, false, (s, c, w) -> (long) s.cells.size()));
+    all.put("SCAN", new Command(-2, Access.NONE, false, RedisKeyspace::scan));
     all.put("FLUSHALL", new Command(-1, Access.WRITE, false, (s, c, w) -> s.flush()));
 
     all.put("EXISTS", new Command(-2, Access.READ, true, RedisKeyspace::exists));
@@ -276,6 +278,38 @@ final class RedisKeyspace {
       }
     }
     return false;
+  }
+
+  /** Takes a single step. */
+  private Object scan(Call call, byte[][] words) {
+    boolean match = words.length > 3 && ascii(words[2]).equalsIgnoreCase("MATCH");
+    return List.of(
+        new byte[] {'0'}, matching(match ? words[3] : new byte[] {'*'}, call.nowMillis()));
+  }
+
+  /** Returns the keys that match a glob pattern. */
+  List<Object> matching(byte[] glob, long nowMillis) {
+    StringBuilder regex = new StringBuilder();
+    boolean inClass = false;
+    for (int i = 0; i < glob.length; i++) {
+      char next = (char) (glob[i] & 0xff);
+      if (next == '\\' && i + 1 < glob.length) {
+        regex.append("\\x{").append(Integer.toHexString(glob[++i] & 0xff)).append('}');
+      } else if (inClass ? "]^-".indexOf(next) >= 0 : next == '[') {
+        inClass = next != ']';
+        regex.append(next);
+      } else if (!inClass && (next == '*' || next == '?')) {
+        regex.append(next == '*' ? ".*" : ".");
+      } else {
+        regex.append("\\x{").append(Integer.toHexString(next)).append('}');
+      }
+    }
+    Pattern wanted = Pattern.compile(inClass ? regex + "]" : regex.toString(), Pattern.DOTALL);
+    return snapshot(nowMillis).keySet().stream()
+        .map(StoreKey::bytes)
+        .filter(key -> wanted.matcher(new String(key, ISO_8859_1)).matches())
+        .map(Object.class::cast)
+        .toList();
   }
 
   /** Returns a copy of all keys. */

@@ -7,13 +7,18 @@ package dev.paddock.internal.aside;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
+import dev.paddock.ValuePolicy;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link CacheAside} of every client. It checks the arguments. */
 public final class AsideFront<K, V> implements CacheAside<K, V> {
   private static final Duration SHORTEST = Duration.ofMillis(1);
+
+  private static final ValuePolicy<Object> ANY = ValuePolicy.of(Object.class);
 
   private final Function<K, AsideKey<V>> keys;
 
@@ -24,34 +29,46 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
   @Override
   public <T extends V, E extends Exception> @Nullable T get(
       K key, Duration timeToLive, ValueLoader<T, E> loader) throws E {
-    return read(key, requireNonNull(timeToLive, "timeToLive"), loader);
+    return read(key, ANY, requireNonNull(timeToLive, "timeToLive"), loader);
   }
 
   @Override
   public <T extends V, E extends Exception> @Nullable T get(K key, ValueLoader<T, E> loader)
       throws E {
-    return read(key, null, loader);
+    return read(key, ANY, null, loader);
+  }
+
+  @Override
+  public <T extends V, E extends Exception> @Nullable T getWith(
+      K key, ValuePolicy<T> policy, ValueLoader<T, E> loader) throws E {
+    return read(key, requireNonNull(policy, "policy"), null, loader);
   }
 
   @SuppressWarnings("unchecked") // The cast that hand-written code has too.
   private <T extends V, E extends Exception> @Nullable T read(
-      K key, @Nullable Duration timeToLive, ValueLoader<T, E> loader) throws E {
+      K key, ValuePolicy<? super T> policy, @Nullable Duration timeToLive, ValueLoader<T, E> loader)
+      throws E {
     requireNonNull(loader, "loader");
     AsideKey<V> access = of(key);
-    if (access.hasEngine()) {
-      return (T) new AsideRead<V, E>(access, timeToLive, loader).get();
+    access.policy = (ValuePolicy<V>) policy;
+    access.requested = timeToLive;
+    return (T)
+        (access.hasEngine() ? new AsideRead<V, E>(access, loader).get() : byHand(access, loader));
+  }
+
+  private <E extends Exception> @Nullable V byHand(
+      AsideKey<V> key, ValueLoader<? extends V, E> loader) throws E {
+    V value = key.read();
+    if (key.isHit(value)) {
+      return value;
     }
-    V value = access.read();
-    if (value == null) {
-      if (timeToLive != null) {
-        checked(timeToLive);
-      }
-      value = loader.load();
-      if (value != null) {
-        access.write(value, timeToLive);
-      }
+    key.checkTimeToLive();
+    value = loader.load();
+    AsideValue<V> result = key.storable(value);
+    if (result != null) {
+      result.write();
     }
-    return (T) value;
+    return value;
   }
 
   @Override
@@ -67,6 +84,19 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
   @Override
   public void delete(K key) {
     new AsideWrite<>(of(key)).delete();
+  }
+
+  @Override
+  public void deleteAll(Collection<? extends K> keys) {
+    List<AsideKey<V>> all = requireNonNull(keys, "keys").stream().distinct().map(this::of).toList();
+    if (!all.isEmpty()) {
+      new BatchDelete<>(all).run();
+    }
+  }
+
+  @Override
+  public void deleteMatching(K pattern) {
+    new AsideWrite<>(of(requireNonNull(pattern, "pattern"))).deleteMatching();
   }
 
   private AsideKey<V> of(K key) {

@@ -4,13 +4,20 @@
  */
 package dev.paddock.internal.aside;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.CacheAside.ValueLoader;
+import dev.paddock.ValuePolicy;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.internal.client.Placement;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +41,14 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
   }
 
   Reach reach = Reach.FLEET;
+
+  /** The policy of a get, and its TTL if the policy sets none. */
+  @Nullable ValuePolicy<V> policy;
+
+  @Nullable Duration requested;
+
+  /** A stored value that the policy has rejected. */
+  @Nullable V rejected;
 
   /** False if Paddock is switched off, so that only the application's commands are sent. */
   protected abstract boolean hasEngine();
@@ -61,7 +76,23 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
 
   protected abstract void delete();
 
+  /** Deletes some keys of the same cache-aside with the application's own command. */
+  protected abstract void delete(List<AsideKey<V>> keys);
+
+  /** Takes this key as a pattern, and deletes what matches with the application's own commands. */
+  protected abstract void deleteMatching();
+
   protected abstract Deleter deleter();
+
+  /** Starts some writes on a deleter that may join their first commands into one. */
+  protected CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+    return writes.apply(deleter());
+  }
+
+  /** Leaves out Paddock's own keys, such as locks, which a wide pattern matches too. */
+  public static List<byte[]> withoutOwn(List<byte[]> keys) {
+    return keys.stream().filter(key -> !KeyRange.key(key).text().startsWith("pdk:")).toList();
+  }
 
   /** Runs a read through the circuit breaker, and turns an outage into {@link Unavailable}. */
   protected abstract <T extends @Nullable Object> T guarded(Supplier<T> read);
@@ -93,10 +124,10 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
   }
 
   /**
-   * Called before each write. Returns true, having fenced the key's loads, if a replay might reach
-   * another tenant's key, or one whose change was rolled back.
+   * Called before each write. Returns true, having fenced the ranges' loads, if a replay might
+   * reach another tenant's key, or one whose change was rolled back.
    */
-  protected boolean fenceWithoutReplay() {
+  protected boolean fenceWithoutReplay(List<KeyRange> ranges) {
     return false;
   }
 
@@ -107,6 +138,38 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
 
   /** Ends an earlier load of this transaction, which the next one would have to wait for. */
   protected void dropFillAtCommit() {}
+
+  protected final boolean isHit(@Nullable V stored) {
+    return requireNonNull(policy).isHit(stored);
+  }
+
+  /** For a miss only, because a computed TTL may have run out while the value is still there. */
+  final void checkTimeToLive() {
+    if (requested != null) {
+      AsideFront.checked(requested);
+    }
+  }
+
+  /** Returns null if a value must not be stored. */
+  final @Nullable AsideValue<V> storable(@Nullable V value) {
+    if (value == null) {
+      return null;
+    }
+    Duration own = requireNonNull(policy).timeToLiveOf(value);
+    return own != null && own.isZero()
+        ? null
+        : new AsideValue<>(this, value, timeToLive(own == null ? requested : own));
+  }
+
+  /** A guess that saves a round trip. If it is wrong, the engine answers with the stored bytes. */
+  @Override
+  public final byte @Nullable [] replaces() {
+    try {
+      return rejected == null || !isDirect() ? null : encode(rejected);
+    } catch (RuntimeException e) {
+      return null;
+    }
+  }
 
   @Override
   public final Reach reach() {
@@ -131,7 +194,7 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
   private @Nullable Found<V> found(Supplier<@Nullable V> read) {
     try {
       V value = read.get();
-      return value == null ? null : new Found<>(value);
+      return isHit(value) ? new Found<>(value) : null;
     } catch (RuntimeException e) {
       // The caller's own read was a miss, so without Paddock it would never see this.
       return null;

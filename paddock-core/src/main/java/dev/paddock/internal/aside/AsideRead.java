@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 final class AsideRead<V, E extends Exception> {
   private final AsideKey<V> key;
   private final Coordinator coordinator;
-  private final @Nullable Duration timeToLive;
   private final ValueLoader<? extends V, E> loader;
 
   /**
@@ -38,24 +37,22 @@ final class AsideRead<V, E extends Exception> {
    */
   private boolean missed;
 
-  AsideRead(AsideKey<V> key, @Nullable Duration timeToLive, ValueLoader<? extends V, E> loader) {
+  AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {
     this.key = key;
     this.coordinator = Coordinator.of(key.engine());
-    this.timeToLive = key.timeToLive(timeToLive);
     this.loader = loader;
   }
 
   @Nullable V get() throws E {
     V found = OpenLoad.isRefreshing(key::id) ? null : read();
-    coordinator.onRead(key.engineKey(), found != null);
-    if (found != null) {
+    boolean hit = key.isHit(found);
+    coordinator.onRead(key.engineKey(), hit);
+    if (found != null && hit) {
       AppKey.Hit<V> due = due(found);
       return due == null ? found : claim(due);
     }
-    if (timeToLive != null) {
-      // Only now, because a computed TTL may have run out while the value is still there.
-      AsideFront.checked(timeToLive);
-    }
+    key.rejected = found;
+    key.checkTimeToLive();
     if (isLoadingHere()) {
       return key.load(loader);
     }
@@ -81,7 +78,8 @@ final class AsideRead<V, E extends Exception> {
       return null;
     }
     try {
-      return new AppKey.Hit<>(hit, key.encode(hit), timeToLive);
+      AsideValue<V> stored = key.storable(hit);
+      return stored == null ? null : new AppKey.Hit<>(hit, key.encode(hit), stored.timeToLive());
     } catch (RuntimeException e) {
       // Without Paddock this call would have hit.
       return null;
@@ -140,31 +138,35 @@ final class AsideRead<V, E extends Exception> {
   private @Nullable V load(OpenLoad load) throws E {
     V value = load.<@Nullable V, E>run(() -> key.load(loader));
     load.returned();
-    if (value == null) {
-      return null;
+    AsideValue<V> result = key.storable(value);
+    if (result == null) {
+      return value;
     }
     if (!load.isGranted()) {
       load.skip();
       if (missed && key.reach == Reach.CALLER) {
-        key.write(value, timeToLive);
+        result.write();
       }
     } else if (load.changedItsKey()) {
       // Its own change may have fenced the fill. Without Paddock, the result would be written last.
-      key.quietly(() -> key.write(value, timeToLive));
+      key.quietly(result::write);
     } else if (key.isDirect()) {
-      fill(load, value);
+      fill(load, result);
     } else {
-      load.signal(() -> writeIfAbsent(value));
+      load.signal(result::writeIfAbsent);
     }
     return value;
   }
 
-  private void fill(OpenLoad load, V value) {
-    byte[] bytes = key.encode(value);
+  private void fill(OpenLoad load, AsideValue<V> result) {
+    byte[] bytes = result.bytes();
+    if (bytes == null) {
+      return;
+    }
     Supplier<Fill> fill =
         () ->
             key.send(
-                    () -> load.fill(bytes, timeToLive, completedFuture(true)),
+                    () -> load.fill(bytes, result.timeToLive(), completedFuture(true)),
                     CompletableFuture::isDone)
                 .join();
     if (missed && key.timing() == Timing.AT_COMMIT) {
@@ -179,17 +181,9 @@ final class AsideRead<V, E extends Exception> {
     Fill outcome = fill.get();
     if (missed && key.outage() == null && outcome == Fill.UNPROTECTED) {
       // Redis answers the application but not the engine, perhaps because of an ACL.
-      writeIfAbsent(value);
+      result.writeIfAbsent();
     } else if (missed && key.outage() == null && outcome == Fill.REFUSED) {
       key.quietly(key::checkType);
-    }
-  }
-
-  private boolean writeIfAbsent(V value) {
-    try {
-      return key.guarded(() -> key.writeIfAbsent(value, timeToLive));
-    } catch (Unavailable e) {
-      return false;
     }
   }
 }

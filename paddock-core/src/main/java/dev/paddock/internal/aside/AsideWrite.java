@@ -10,6 +10,7 @@ import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.internal.client.OpenLoad;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,18 +18,27 @@ import org.jspecify.annotations.Nullable;
 /** One put or delete: the application's own command, within the engine's order of writes. */
 record AsideWrite<V>(AsideKey<V> key) {
   void put(V value, @Nullable Duration timeToLive) {
-    change(value, () -> key.write(value, key.timeToLive(timeToLive)));
+    change(value, false, () -> key.write(value, key.timeToLive(timeToLive)));
   }
 
   void delete() {
-    change(null, key::delete);
+    change(null, false, key::delete);
   }
 
-  private void change(@Nullable V value, Runnable command) {
-    if (key.hasEngine()) {
+  void deleteMatching() {
+    change(null, true, key::deleteMatching);
+  }
+
+  private void change(@Nullable V value, boolean isPattern, Runnable command) {
+    if (!key.hasEngine()) {
+      command.run();
+      return;
+    }
+    if (!isPattern) {
       OpenLoad.onChange(key.id());
     }
-    if (!key.hasEngine() || key.fenceWithoutReplay()) {
+    KeyRange range = isPattern ? KeyRange.pattern(key.engineKey()) : KeyRange.key(key.engineKey());
+    if (key.fenceWithoutReplay(List.of(range))) {
       command.run();
       return;
     }
@@ -41,7 +51,7 @@ record AsideWrite<V>(AsideKey<V> key) {
     Coordinator.of(key.engine())
         .writes()
         .run(
-            new Change(KeyRange.key(key.engineKey()), bytes, key.deleter(), OpenLoad.grants()),
+            new Change(range, bytes, key.deleter(), OpenLoad.grants()),
             this::start,
             // A transaction may defer the application's own command until its commit.
             value == null && !key.isInTransaction() ? null : own,

@@ -4,6 +4,8 @@
  */
 package dev.paddock.internal.cache;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.Cache;
 import dev.paddock.CacheAside;
 import dev.paddock.Codec;
@@ -106,14 +108,62 @@ public final class StoreAside<V> implements Deleter {
     return ask("INVALIDATE", storeKey, () -> gateway.store().invalidate(storeKey, 0));
   }
 
+  /** Each of these keys loses its value too, as it would a moment later. */
   @Override
   public CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared) {
-    throw new UnsupportedOperationException("cache-aside never clears");
+    Predicate<KeyRange> matches = KeyRange.pattern(pattern).matcher();
+    Sweep due =
+        new Sweep() {
+          @Override
+          public List<byte[]> beginBatch(List<byte[]> found) {
+            return found.stream()
+                .filter(key -> matches.test(KeyRange.key(key)) && !spared.test(key))
+                .toList();
+          }
+        };
+    return sweep(pattern, true, due);
   }
 
   @Override
-  public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
-    throw new UnsupportedOperationException("cache-aside never clears");
+  public CompletableFuture<?> deleteAll(byte[] pattern, Sweep sweep) {
+    return sweep(pattern, false, sweep);
+  }
+
+  private CompletableFuture<@Nullable Void> sweep(byte[] pattern, boolean leased, Sweep sweep) {
+    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    sweep(storeKey(pattern), leased, sweep, null, done);
+    return done;
+  }
+
+  /** The steps are not chained, because a scan of a large database has very many. */
+  private void sweep(
+      StoreKey pattern,
+      boolean leased,
+      Sweep sweep,
+      @Nullable String cursor,
+      CompletableFuture<@Nullable Void> done) {
+    var unused =
+        ask("SCAN", pattern, () -> gateway.store().scan(pattern, leased, cursor))
+            .thenCompose(
+                page ->
+                    delete(sweep.beginBatch(AsideKey.withoutOwn(requireNonNull(page).keys())))
+                        .whenComplete((deleted, failure) -> sweep.endBatch())
+                        .thenApply(deleted -> page))
+            .whenComplete(
+                (page, failure) -> {
+                  if (failure != null) {
+                    done.completeExceptionally(failure);
+                  } else if (requireNonNull(page).next() == null) {
+                    done.complete(null);
+                  } else {
+                    sweep(pattern, leased, sweep, page.next(), done);
+                  }
+                });
+  }
+
+  private CompletableFuture<@Nullable Void> delete(List<byte[]> keys) {
+    return CompletableFuture.allOf(
+        keys.stream().map(key -> delete(key, null)).toArray(CompletableFuture[]::new));
   }
 
   @Override
@@ -208,6 +258,16 @@ public final class StoreAside<V> implements Deleter {
     @Override
     public void delete() {
       await(StoreAside.this.delete(bytes, null));
+    }
+
+    @Override
+    public void delete(List<AsideKey<V>> keys) {
+      await(StoreAside.this.delete(keys.stream().map(AsideKey::engineKey).toList()));
+    }
+
+    @Override
+    public void deleteMatching() {
+      await(sweep(bytes, false, new Sweep() {}));
     }
 
     @Override

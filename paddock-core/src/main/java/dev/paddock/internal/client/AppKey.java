@@ -78,6 +78,11 @@ public interface AppKey<V> {
     return null;
   }
 
+  /** The stored bytes that the caller has read and rejected. Asked once. */
+  default byte @Nullable [] replaces() {
+    return null;
+  }
+
   /**
    * Asked once, before the first claim. Returns true if the caller has changed the source in a way
    * that other loads cannot see yet, after it has stopped those loads.

@@ -80,7 +80,7 @@ public final class ClaimLoop<V> {
   /** Whether the claim is only for a permit. */
   private boolean unshared;
 
-  /** Another load's bytes that were of no use, and that this caller's value replaces. */
+  /** Stored bytes that were of no use, and that this caller's value replaces. */
   private byte @Nullable [] useless;
 
   /**
@@ -101,6 +101,7 @@ public final class ClaimLoop<V> {
     this.parent = parent;
     this.hit = hit;
     this.scope = OpenLoad.scopeOf(parent);
+    this.useless = key.replaces();
   }
 
   /** Returns null if the caller may load without asking. */

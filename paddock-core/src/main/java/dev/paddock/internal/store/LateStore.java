@@ -17,6 +17,7 @@ import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.KeyPage;
 import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.PermitListener;
 import dev.paddock.spi.PermitReply;
@@ -209,6 +210,11 @@ public final class LateStore implements FillStore {
   @Override
   public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
     return ask(store -> store.changeLog(key, requests));
+  }
+
+  @Override
+  public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
+    return ask(store -> store.scan(pattern, leased, cursor));
   }
 
   @Override

@@ -9,11 +9,13 @@ import static dev.paddock.spring.boot.Instance.awaitWaiters;
 import static dev.paddock.spring.boot.Instance.eventually;
 import static dev.paddock.spring.boot.Library.later;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.paddock.CacheAside;
+import dev.paddock.ValuePolicy;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.redis.AdoptedForm;
@@ -25,7 +27,9 @@ import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -76,6 +80,7 @@ final class CacheAsideIT {
             server.port(),
             context -> context.registerBean(PaddockMetrics.class, () -> PaddockMetrics.of(METERS)),
             Instance.ADOPTED,
+            "paddock.caches.off.enabled=false",
             "paddock.caches.hot.early-refresh-at=0.00001",
             "paddock.caches.hot.time-to-live=1h");
     jedis = new Instance(server.port(), Instance.ADOPTED, "spring.data.redis.client-type=jedis");
@@ -245,9 +250,200 @@ final class CacheAsideIT {
     assertThat(stored("broken")).isEqualTo("text");
     assertThat(aside.get("null", TTL, () -> "v")).isEqualTo("v");
     assertThat(template.opsForValue().get("null")).isEqualTo("v");
-    assertThatThrownBy(() -> aside.get("k", TTL, Object::new))
+  }
+
+  /** A template on each of the routes that a cache-aside can take. */
+  private static RedisTemplate<String, Object> objects(String route) {
+    RedisTemplate<String, Object> template =
+        route.equals("intercepted")
+            ? new RedisTemplate<>() {
+              @Override
+              protected RedisConnection preProcessConnection(
+                  RedisConnection connection, boolean bound) {
+                return super.preProcessConnection(connection, bound);
+              }
+            }
+            : new RedisTemplate<>();
+    template.setKeySerializer(RedisSerializer.string());
+    return on(app(route), template);
+  }
+
+  private static CacheAside<String, Object> aside(String route) {
+    return app(route)
+        .context
+        .getBean(CacheAsideFactory.class)
+        .create(route.equals("off") ? "off" : "users", objects(route));
+  }
+
+  private static List<String> keys() {
+    return ((List<?>) redis.command("KEYS", "*"))
+        .stream().map(key -> new String((byte[]) key, UTF_8)).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis", "intercepted", "off"})
+  @ExtendWith(OutputCaptureExtension.class)
+  void unserializableResult_isReturned_butNotStored(String route, CapturedOutput output) {
+    record Label(int number) {}
+    CacheAside<String, Object> aside = aside(route);
+
+    for (int i = 0; i < 25; i++) {
+      Label label = new Label(i);
+      assertThat(aside.get("k", TTL, () -> label)).isSameAs(label);
+    }
+    assertThat(
+            aside.get(
+                "k",
+                TTL,
+                () -> {
+                  aside.delete("k");
+                  return new Label(0);
+                }))
+        .isEqualTo(new Label(0));
+
+    assertThat(stored("k")).isNull();
+    assertThatThrownBy(() -> aside.put("k", new Label(0)))
         .isInstanceOf(SerializationException.class);
-    assertThat(aside.get("k", TTL, () -> "v")).isEqualTo("v");
+    assertThat(
+            output.getAll().lines().filter(line -> line.contains("cache-aside cannot serialize")))
+        .hasSizeLessThanOrEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis", "intercepted", "off"})
+  void policy_decidesWhatIsAHit_andWhatIsStored(String route) {
+    CacheAside<String, Object> aside = aside(route);
+    ValuePolicy<List<Long>> policy =
+        ValuePolicy.<List<Long>>of(List.class)
+            .hitIf(minutes -> !minutes.isEmpty())
+            .timeToLiveFrom(minutes -> Duration.ofMinutes(minutes.get(0)));
+
+    for (Object rejected : List.of("another type", List.of())) {
+      aside.put("k", rejected);
+      assertThat(aside.getWith("k", policy, () -> List.<Long>of())).isEmpty();
+      assertThat(aside.getWith("k", policy, () -> List.of(0L))).containsExactly(0L);
+      assertThat(objects(route).opsForValue().get("k")).isEqualTo(rejected);
+
+      assertThat(aside.getWith("k", policy, () -> List.of(10L))).containsExactly(10L);
+      assertThat(aside.getWith("k", policy, () -> List.of(20L))).containsExactly(10L);
+      assertThat((Long) redis.command("PTTL", "k")).isBetween(570_000L, 600_000L);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"jedis", "intercepted"})
+  void rejectedValue_isReplacedByOneLoad(String route) {
+    HeldQuery query = new HeldQuery(() -> "text");
+    // Its bytes change when it is read and serialized again.
+    aside(route).put("k", new HashMap<>(Map.of(1, 2)));
+    List<CompletableFuture<String>> calls = new ArrayList<>();
+    for (String each : List.of(route, route, route.equals("jedis") ? "lettuce" : route)) {
+      calls.add(later(() -> aside(each).getWith("k", ValuePolicy.of(String.class), query::get)));
+    }
+    awaitWaiters(2, lettuce, jedis);
+    query.release();
+
+    assertThat(calls).extracting(CompletableFuture::join).containsOnly("text");
+    assertThat(query.runs()).isEqualTo(1);
+    assertThat(objects(route).opsForValue().get("k")).isEqualTo("text");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis", "intercepted", "off"})
+  void deleteAll_isLiteral_andDeleteMatching_sparesPaddocksKeys(String route) {
+    CacheAside<String, Object> aside = aside(route);
+    List<String> many = IntStream.range(0, 1_200).mapToObj(id -> "user:" + id).toList();
+    objects(route).opsForValue().multiSet(many.stream().collect(toMap(key -> key, key -> 1)));
+    List.of("a*", "a[1]", "a1", "pdk:lease:{x}").forEach(key -> redis.command("SET", key, "v"));
+
+    aside.deleteAll(List.of());
+    aside.deleteAll(List.of("a*", "a[1]", "a*", "missing"));
+    aside.deleteAll(many.subList(0, 300));
+    assertThat(keys()).hasSize(902).contains("a1", "user:300");
+    aside.deleteMatching("user:*");
+    assertThat(keys()).containsOnly("a1", "pdk:lease:{x}");
+    aside.deleteMatching("*");
+    assertThat(keys()).containsOnly("pdk:lease:{x}");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis", "intercepted"})
+  void deleteAllAndDeleteMatching_stopTheLoadsOfTheirKeysOnly(String route) {
+    CacheAside<String, Object> aside = aside(route);
+
+    for (String loader : List.of("jedis", "intercepted")) {
+      aside(loader).get("a", TTL, () -> elsewhere(() -> aside.deleteAll(List.of("x", "a"))));
+      aside(loader).get("b:1", TTL, () -> elsewhere(() -> aside.deleteMatching("b:*")));
+      aside(loader).get("ab:1", TTL, () -> elsewhere(() -> aside.deleteMatching("b:*")));
+      aside(loader)
+          .get(
+              "c",
+              TTL,
+              () -> {
+                aside(loader).deleteMatching("c*");
+                return "its own";
+              });
+
+      assertThat(keys()).filteredOn(key -> !key.startsWith("pdk:")).containsOnly("ab:1", "c");
+      redis.command("FLUSHALL");
+    }
+  }
+
+  @Test
+  void deleteAll_sendsOneCommandPerBatch() {
+    CacheAside<String, Object> aside = aside("lettuce");
+    redis.command("CONFIG", "RESETSTAT");
+
+    aside.deleteAll(IntStream.range(0, 500).mapToObj(id -> "user:" + id).toList());
+
+    assertThat(new String((byte[]) redis.command("INFO", "commandstats"), UTF_8))
+        .contains("cmdstat_del:calls=2,");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis", "off"})
+  void deleteAllAndDeleteMatching_withTransactionSupport_waitForTheCommit(String route) {
+    StringRedisTemplate template = on(app(route), new StringRedisTemplate());
+    template.setEnableTransactionSupport(true);
+    CacheAside<String, String> aside =
+        app(route).context.getBean(CacheAsideFactory.class).create(route, template);
+    List.of("a", "b:1", "b:2").forEach(key -> redis.command("SET", key, "old"));
+
+    for (boolean commit : List.of(false, true)) {
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            aside.deleteMatching("b:*");
+            aside.deleteAll(List.of("a"));
+            assertThat(keys()).hasSize(3);
+            if (!commit) {
+              status.setRollbackOnly();
+            }
+          });
+      assertThat(keys()).hasSize(commit ? 0 : 3);
+    }
+    assertThatThrownBy(() -> pipelined(template, () -> aside.deleteMatching("b:*")))
+        .hasMessageContaining("cannot list keys in a pipeline");
+  }
+
+  @Test
+  void failedDeleteAllAndDeleteMatching_hideTheOldValues_andAreReplayed() {
+    CacheAside<String, String> aside = strings(lettuce);
+    List<String> many = IntStream.range(0, 300).mapToObj(id -> "user:" + id).toList();
+    List.of("user:0", "user:299", "b:1").forEach(key -> aside.put(key, "old"));
+    redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
+    try {
+      assertThatThrownBy(() -> aside.deleteAll(many)).isInstanceOf(DataAccessException.class);
+      assertThatThrownBy(() -> aside.deleteMatching("b:*")).isInstanceOf(DataAccessException.class);
+      assertThat(keys()).allMatch(key -> "new".equals(aside.get(key, TTL, () -> "new"))).hasSize(3);
+    } finally {
+      redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
+    }
+
+    eventually(() -> keys().isEmpty());
+    eventually(
+        () ->
+            aside.get("k", TTL, () -> "new") != null
+                && Protection.problems(lettuce.context.getBeanFactory()).isEmpty());
   }
 
   @ParameterizedTest
@@ -647,6 +843,14 @@ final class CacheAsideIT {
             assertThat(cluster.masterOf(key.getBytes(UTF_8)).console().command("GET", key))
                 .isEqualTo("v".getBytes(UTF_8));
             aside.delete(key);
+          }
+          List<String> keys = List.of("k:a", "k:b", "k:c");
+          for (Runnable delete :
+              List.<Runnable>of(() -> aside.deleteAll(keys), () -> aside.deleteMatching("k:*"))) {
+            keys.forEach(key -> aside.put(key, "old"));
+            delete.run();
+            keys.forEach(key -> aside.get(key, TTL, () -> elsewhere(delete)));
+            assertThat(keys).map(key -> aside.get(key, TTL, () -> "new")).containsOnly("new");
           }
         }
       }

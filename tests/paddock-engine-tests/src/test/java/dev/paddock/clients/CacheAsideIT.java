@@ -19,6 +19,7 @@ import dev.paddock.Paddock;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
 import dev.paddock.TooManyLoadsException;
+import dev.paddock.ValuePolicy;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisCommands;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -186,6 +188,67 @@ final class CacheAsideIT extends ClientSuite {
     assertThat(List.of("deleted", "put", "set"))
         .map(CacheAsideIT::stored)
         .containsExactly(null, "new", "new");
+  }
+
+  private static String elsewhere(Runnable change) {
+    assertThat(Call.start(() -> after(change)).join()).isEqualTo("old");
+    return "old";
+  }
+
+  @Test
+  void rejectedValue_isReplacedByOneLoad_withItsOwnTtl() {
+    ValuePolicy<String> policy =
+        ValuePolicy.of(String.class)
+            .hitIf(minutes -> !minutes.isEmpty())
+            .timeToLiveFrom(minutes -> Duration.ofMinutes(Long.parseLong(minutes)));
+    List<CacheAside<String, String>> fleet = List.of(builder().build(), builder().build());
+    redis.command("SET", "k", "");
+    List<Call> calls = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      CacheAside<String, String> aside = fleet.get(i % 2);
+      Callable<@Nullable Object> get = () -> aside.getWith("k", policy, () -> held("10"));
+      calls.add(i == 0 ? loading(get) : Call.start(get).claimed());
+    }
+    released.countDown();
+
+    assertThat(calls).map(Call::join).containsOnly("10");
+    assertThat(loads).hasValue(1);
+    assertThat((Long) redis.command("PTTL", "k")).isBetween(570_000L, 600_000L);
+    assertThat(fleet.get(0).getWith("expired", policy, () -> "-1")).isEqualTo("-1");
+    assertThat(stored("expired")).isNull();
+  }
+
+  @Test
+  void resultThatFailsTheHitTest_isNotStored_andEachCallerLoadsOnce() {
+    ValuePolicy<String> policy = ValuePolicy.of(String.class).hitIf(text -> text.length() > 1);
+    CacheAside<String, String> aside = builder().build();
+    redis.command("SET", "k", "");
+    Call first = loading(() -> aside.getWith("k", policy, () -> held("1")));
+    Call second = Call.start(() -> aside.getWith("k", policy, () -> held("2"))).claimed();
+    released.countDown();
+
+    assertThat(List.of(first, second)).map(Call::join).containsExactly("1", "2");
+    assertThat(loads).hasValue(2);
+    assertThat(stored("k")).isEmpty();
+  }
+
+  @Test
+  void deleteAllAndDeleteMatching_deleteTheirKeys_andStopTheirLoads() {
+    CacheAside<String, String> aside = builder().build();
+    CacheAside<String, String> other = builder().build();
+    redis.command("EVAL", "for i = 1, 2500 do redis.call('SET', 'user:' .. i, 'v') end", "0");
+    List.of("a*", "a1", "pdk:lease:{x}").forEach(key -> redis.command("SET", key, "v"));
+
+    aside.get("b", TTL, () -> elsewhere(() -> other.deleteAll(List.of("a*", "b"))));
+    aside.deleteAll(IntStream.rangeClosed(1, 300).mapToObj(id -> "user:" + id).toList());
+    assertThat(redis.command("DBSIZE")).isEqualTo(2_202L);
+    aside.get("user:0", TTL, () -> elsewhere(() -> other.deleteMatching("user:*")));
+    aside.get("own", TTL, () -> after(() -> aside.deleteMatching("o*")));
+    assertThat(List.of("a1", "own")).map(CacheAsideIT::stored).containsExactly("v", "old");
+    assertThat(redis.command("DBSIZE")).isEqualTo(3L);
+    aside.deleteMatching("*");
+    assertThat(stored("pdk:lease:{x}")).isEqualTo("v");
+    assertThat(redis.command("DBSIZE")).isEqualTo(1L);
   }
 
   private static String after(Runnable change) {
@@ -492,5 +555,9 @@ final class CacheAsideIT extends ClientSuite {
       aside.delete(key);
       assertThat(aside.get(key, TTL, () -> "new")).isEqualTo("new");
     }
+    List<String> keys = List.of("a", "b", "c");
+    aside.deleteMatching("?");
+    keys.forEach(key -> aside.get(key, TTL, () -> elsewhere(() -> aside.deleteMatching("?"))));
+    assertThat(keys).map(key -> aside.get(key, TTL, () -> "last")).containsOnly("last");
   }
 }

@@ -25,12 +25,7 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     implements CommitRevocations.Target {
 
   Deleter deleter() {
-    return new KeyDeleter(store, store.route()) {
-      @Override
-      public boolean isDirect() {
-        return direct;
-      }
-    };
+    return new TemplateDeleter(store, direct);
   }
 
   @Override
@@ -38,10 +33,20 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     return cache.writes().fence(keys, deleter(), OpenLoad.grants());
   }
 
+  /** Waits for the whole scan, as long as Redis keeps answering. */
+  void fenceMatching(KeyRange pattern) {
+    Pending fence = fence(List.of(pattern));
+    do {
+      fence.settled().join();
+    } while (!fence.isDone()
+        && !store.isClosed()
+        && store.route().answersWithin(store.commandTimeout()));
+  }
+
   /** Fences without waiting: if possible in the pipeline itself, ahead of the write. */
-  void fenceInPipeline(KeyRange key, RedisConnection connection) {
+  void fenceInPipeline(List<KeyRange> keys, RedisConnection connection) {
     if (!direct || connection.isQueueing() || !Pipelines.areSupported(store.factory())) {
-      fence(List.of(key));
+      fence(keys);
       return;
     }
     Deleter pipelined =
@@ -55,6 +60,6 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
             return completedFuture(true);
           }
         };
-    cache.writes().fence(List.of(key), pipelined, OpenLoad.grants());
+    cache.writes().fence(keys, pipelined, OpenLoad.grants());
   }
 }

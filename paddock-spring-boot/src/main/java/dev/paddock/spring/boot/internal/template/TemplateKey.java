@@ -30,6 +30,8 @@ import dev.paddock.spring.boot.internal.load.Caller;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -197,8 +199,7 @@ final class TemplateKey<K, V> extends AsideKey<V> {
     if (!Boolean.FALSE.equals(written)) {
       return true;
     }
-    // What deserializes to null counts as absent.
-    if (read() != null) {
+    if (isHit(read())) {
       return false;
     }
     write(value, timeToLive);
@@ -211,8 +212,24 @@ final class TemplateKey<K, V> extends AsideKey<V> {
   }
 
   @Override
+  @SuppressWarnings("unchecked") // They are of the same template.
+  public void delete(List<AsideKey<V>> keys) {
+    template.delete(keys.stream().map(each -> ((TemplateKey<K, V>) each).key).toList());
+  }
+
+  @Override
+  public void deleteMatching() {
+    new TemplateSweep(template, bytes).run(() -> isManaged(holder()));
+  }
+
+  @Override
   public Deleter deleter() {
     return fence().deleter();
+  }
+
+  @Override
+  public CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+    return new TemplateDeleter(store(), direct).joined(writes);
   }
 
   private TemplateFence fence() {
@@ -358,27 +375,30 @@ final class TemplateKey<K, V> extends AsideKey<V> {
   }
 
   @Override
-  public boolean fenceWithoutReplay() {
-    KeyRange range = KeyRange.key(engineKey());
+  public boolean fenceWithoutReplay(List<KeyRange> ranges) {
     if (isWritingTransaction()) {
       CacheTransaction.begin().onAsideChange();
-      CommitRevocations.add(fence(), range);
+      ranges.forEach(range -> CommitRevocations.add(fence(), range));
     }
     Object holder = holder();
     if (holder == null && direct) {
       return false;
+    }
+    if (ranges.get(0).isPattern()) {
+      fence().fenceMatching(ranges.get(0));
+      return true;
     }
     RedisCallback<Boolean> isDeferred =
         connection -> {
           boolean deferred = connection.isPipelined() || connection.isQueueing();
           // A transaction's commit revokes before its EXEC.
           if (deferred && !(connection.isQueueing() && isManaged(holder))) {
-            fence().fenceInPipeline(range, connection);
+            fence().fenceInPipeline(ranges, connection);
           }
           return deferred;
         };
     if (holder == null || !Boolean.TRUE.equals(template.execute(isDeferred, true))) {
-      fence().fence(List.of(range)).settled().join();
+      fence().fence(ranges).settled().join();
     }
     return true;
   }

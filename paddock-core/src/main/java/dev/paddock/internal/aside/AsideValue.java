@@ -1,0 +1,75 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.aside;
+
+import dev.paddock.internal.aside.AsideKey.Unavailable;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A loaded value that is to be stored. If it cannot be serialized, its caller still gets it. */
+record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+
+  /** Counted by class, because an application may create a cache-aside for each call. */
+  private static final ClassValue<AtomicLong> FAILURES =
+      new ClassValue<>() {
+        @Override
+        protected AtomicLong computeValue(Class<?> type) {
+          return new AtomicLong();
+        }
+      };
+
+  /** Returns null if the value cannot be serialized. */
+  byte @Nullable [] bytes() {
+    try {
+      return key.encode(value);
+    } catch (RuntimeException e) {
+      long count = FAILURES.get(value.getClass()).incrementAndGet();
+      if (Long.toString(count).matches("10*")) {
+        LOGGER.log(
+            System.Logger.Level.WARNING,
+            "A cache-aside cannot serialize a "
+                + value.getClass().getName()
+                + ", so it is loaded on every read. Check the value serializer or codec. This is"
+                + " failure "
+                + count
+                + " of that class; the next warning comes after ten times as many.",
+            e);
+      }
+      return null;
+    }
+  }
+
+  void write() {
+    unlessUnserializable(
+        () -> {
+          key.write(value, timeToLive);
+          return true;
+        });
+  }
+
+  /** Returns whether it has written. */
+  boolean writeIfAbsent() {
+    try {
+      return key.guarded(() -> unlessUnserializable(() -> key.writeIfAbsent(value, timeToLive)));
+    } catch (Unavailable e) {
+      return false;
+    }
+  }
+
+  /** Serializers throw all kinds of exceptions, so only serializing again tells whose one it is. */
+  private boolean unlessUnserializable(BooleanSupplier write) {
+    try {
+      return write.getAsBoolean();
+    } catch (RuntimeException e) {
+      if (bytes() != null) {
+        throw e;
+      }
+      return false;
+    }
+  }
+}

@@ -1,0 +1,99 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.aside;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes.Change;
+import dev.paddock.internal.claim.Writes.Write;
+import dev.paddock.internal.client.OpenLoad;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/** One delete of several keys. Each is a write of its own, but a batch shares its commands. */
+final class BatchDelete<V> {
+  private static final int BATCH = 250;
+
+  private final List<AsideKey<V>> keys;
+  private final AsideKey<V> first;
+
+  BatchDelete(List<AsideKey<V>> keys) {
+    this.keys = keys;
+    this.first = keys.get(0);
+  }
+
+  void run() {
+    boolean replayed = first.hasEngine();
+    if (replayed) {
+      keys.forEach(key -> OpenLoad.onChange(key.id()));
+      replayed = !first.fenceWithoutReplay(keys.stream().map(BatchDelete::range).toList());
+    }
+    for (int from = 0; from < keys.size(); from += BATCH) {
+      List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
+      if (!replayed) {
+        first.delete(batch);
+        continue;
+      }
+      List<Write> writes = new ArrayList<>();
+      try {
+        send(batch, writes);
+      } catch (RuntimeException | Error e) {
+        // The later batches are queued too, so that the caller waits for one timeout only.
+        keys.subList(from + writes.size(), keys.size())
+            .forEach(key -> writes.add(begin(key, first.deleter())));
+        boolean queued = true;
+        for (Write write : writes) {
+          queued &= write.failed(e);
+        }
+        if (queued && first.engine().configuration().returnWhenQueued()) {
+          return;
+        }
+        throw e;
+      }
+      writes.forEach(Write::succeeded);
+    }
+  }
+
+  private void send(List<AsideKey<V>> batch, List<Write> writes) {
+    // A transaction may defer the application's own command until its commit.
+    boolean own = first.isInTransaction();
+    Function<Deleter, CompletableFuture<?>> start =
+        deleter -> {
+          batch.forEach(key -> writes.add(begin(key, deleter)));
+          return all(writes, own ? Write::revoke : Write::remove);
+        };
+    try {
+      first.send(() -> first.joined(start), CompletableFuture::isDone).join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause
+          ? cause
+          : new StoreException("a delete failed", e.getCause(), true);
+    }
+    if (own) {
+      all(writes, Write::turn).join();
+      first.delete(batch);
+    }
+  }
+
+  private Write begin(AsideKey<V> key, Deleter deleter) {
+    return Coordinator.of(first.engine())
+        .writes()
+        .begin(new Change(range(key), null, deleter, OpenLoad.grants()));
+  }
+
+  private static KeyRange range(AsideKey<?> key) {
+    return KeyRange.key(key.engineKey());
+  }
+
+  private static CompletableFuture<?> all(
+      List<Write> writes, Function<Write, CompletableFuture<?>> step) {
+    return CompletableFuture.allOf(writes.stream().map(step).toArray(CompletableFuture[]::new));
+  }
+}

@@ -1,0 +1,16 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spi;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One step of {@link FillStore#scan}.
+ *
+ * @param keys the keys that were found, without their {@link StoreKey#space() space}; may be empty
+ * @param next the cursor of the next step, or null after the last
+ */
+public record KeyPage(List<byte[]> keys, @Nullable String next) {}

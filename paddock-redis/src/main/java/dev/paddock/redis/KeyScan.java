@@ -1,0 +1,88 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.paddock.StoreException;
+import dev.paddock.spi.KeyPage;
+import dev.paddock.spi.StoreKey;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists adopted values or their lease records, on one primary after the other. A cursor is the
+ * primary's first slot and its own cursor. SCAN runs in a script, which a transport can route.
+ */
+record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean leased) {
+  private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
+
+  CompletionStage<KeyPage> step(@Nullable String cursor) {
+    if (cursor != null) {
+      int space = cursor.indexOf(' ');
+      return step(Integer.parseInt(cursor, 0, space, 10), cursor.substring(space + 1));
+    }
+    return new ServerGenerations(transport, scripts, ValueForm.ADOPTED)
+        .knowsServers(keyIn(0))
+        .thenCompose(
+            known -> {
+              if (!known) {
+                throw new StoreException(
+                    "SCAN cannot reach every primary, because the cluster's layout is unknown",
+                    null,
+                    false);
+              }
+              return step(0, "0");
+            });
+  }
+
+  private CompletionStage<KeyPage> step(int slot, String cursor) {
+    byte[] values = ValueForm.ADOPTED.valueKey(pattern);
+    return scripts.call(
+        SCRIPT,
+        "SCAN",
+        pattern,
+        new byte[][] {keyIn(slot)},
+        new byte[][] {
+          cursor.getBytes(ISO_8859_1), leased ? AdoptedForm.leasePattern(values) : values
+        },
+        (reply, clock) -> {
+          if (reply == null || reply.isEmpty()) {
+            throw new Replies.Undecodable("expected a cursor");
+          }
+          String next = new String(reply.get(0), ISO_8859_1);
+          return new KeyPage(
+              reply.stream().skip(1).map(key -> leased ? valueKey(key) : key).toList(),
+              next.equals("0") ? nextServer(slot) : slot + " " + next);
+        });
+  }
+
+  /** Shaped like a lease record of the pattern's keys, which the ACL permits. */
+  private byte[] keyIn(int slot) {
+    byte[] tag = SlotTags.tag(slot);
+    byte[] lease = AdoptedForm.leaseKey(tag);
+    byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
+    return StoreKey.of(prefix, ValueForm.ADOPTED.valueKey(pattern)).bytes();
+  }
+
+  private @Nullable String nextServer(int done) {
+    Set<Object> servers = new HashSet<>();
+    for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
+      if (servers.add(transport.nodeOf(SlotTags.tag(slot))) && slot > done) {
+        return slot + " 0";
+      }
+    }
+    return null;
+  }
+
+  /** A slot tag has no braces, so the first closing one ends it, and a colon follows. */
+  private static byte[] valueKey(byte[] lease) {
+    return Arrays.copyOfRange(lease, new String(lease, ISO_8859_1).indexOf('}') + 2, lease.length);
+  }
+}

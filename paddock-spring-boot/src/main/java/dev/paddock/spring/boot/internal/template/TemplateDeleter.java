@@ -1,0 +1,92 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.template;
+
+import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.engine.KeyDeleter;
+import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Deletes a cache-aside's keys and lease records through its template's connection factory. */
+final class TemplateDeleter extends KeyDeleter {
+  private final boolean direct;
+  private final List<byte[]> collected = new ArrayList<>();
+  private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
+  private volatile @Nullable Thread collector;
+
+  TemplateDeleter(AdoptedStore store, boolean direct) {
+    super(store, store.route());
+    this.direct = direct;
+  }
+
+  @Override
+  public boolean isDirect() {
+    return direct;
+  }
+
+  /** Sends the DELs that some writes start with as one. If that is refused, each sees a refusal. */
+  CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+    collector = Thread.currentThread();
+    try {
+      return writes.apply(this);
+    } finally {
+      collector = null;
+      if (!collected.isEmpty()) {
+        super.del(collected.toArray(byte[][]::new))
+            .whenComplete(
+                (reply, failure) -> {
+                  if (failure == null) {
+                    sent.complete(true);
+                  } else {
+                    sent.completeExceptionally(failure);
+                  }
+                });
+        collected.clear();
+      }
+    }
+  }
+
+  @Override
+  protected CompletionStage<?> del(byte[]... keys) {
+    if (!Thread.currentThread().equals(collector)) {
+      return super.del(keys);
+    }
+    collected.addAll(List.of(keys));
+    // What only the joint command is refused for, such as CROSSSLOT, must not count against a key.
+    return orIfRefused(sent, refusal -> super.del(keys));
+  }
+
+  @Override
+  public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
+    return sweep(
+        pattern,
+        new Sweep() {
+          @Override
+          public List<byte[]> beginBatch(List<byte[]> found) {
+            return sweep.beginBatch(AsideKey.withoutOwn(found));
+          }
+
+          @Override
+          public void endBatch() {
+            sweep.endBatch();
+          }
+        });
+  }
+
+  /** Uses KEYS if SCAN is refused, as it is by Jedis on a cluster. */
+  @Override
+  protected CompletionStage<?> sweep(byte[] pattern, Sweep sweep) {
+    return orIfRefused(
+        FactoryDeleter.sweep(route, pattern, FactoryDeleter.BATCH, sweep, count -> {}),
+        refusal -> FactoryDeleter.sweep(route, pattern, 0, sweep, count -> {}));
+  }
+}

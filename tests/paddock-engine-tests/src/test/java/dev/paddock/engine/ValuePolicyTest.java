@@ -1,0 +1,97 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.CacheAside;
+import dev.paddock.Codecs;
+import dev.paddock.ValuePolicy;
+import dev.paddock.testkit.InMemoryPaddock;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Policies, and the methods of a cache-aside that a user's implementation inherits. */
+final class ValuePolicyTest {
+  private static final ValuePolicy<String> TEXT = ValuePolicy.of(String.class);
+
+  /** Has only the methods that an implementation must have. */
+  private static final class InMap implements CacheAside<String, Object> {
+    final Map<String, Object> values = new HashMap<>();
+    final Map<String, Duration> lives = new HashMap<>();
+
+    @Override
+    public <T, E extends Exception> @Nullable T get(
+        String key, Duration timeToLive, ValueLoader<T, E> loader) throws E {
+      return get(key, loader);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // As in every cache-aside.
+    public <T, E extends Exception> @Nullable T get(String key, ValueLoader<T, E> loader) throws E {
+      return values.containsKey(key) ? (T) values.get(key) : loader.load();
+    }
+
+    @Override
+    public void put(String key, Object value, Duration timeToLive) {
+      put(key, value);
+      lives.put(key, timeToLive);
+    }
+
+    @Override
+    public void put(String key, Object value) {
+      values.put(key, value);
+    }
+
+    @Override
+    public void delete(String key) {
+      values.remove(key);
+    }
+  }
+
+  @Test
+  void defaultMethods_followThePolicy() {
+    InMap aside = new InMap();
+    aside.put("a", 7);
+
+    assertThat(aside.getWith("a", TEXT.timeToLive(Duration.ofHours(1)), () -> "v")).isEqualTo("v");
+    assertThat(aside.getWith("a", TEXT, () -> "again")).isEqualTo("v");
+    aside.getWith("b", TEXT, () -> "v");
+    aside.getWith("c", TEXT.timeToLiveFrom(value -> ValuePolicy.DO_NOT_STORE), () -> "v");
+
+    assertThat(aside.values).containsOnlyKeys("a", "b");
+    assertThat(aside.lives).isEqualTo(Map.of("a", Duration.ofHours(1)));
+    aside.deleteAll(List.of("a", "b"));
+    assertThat(aside.values).isEmpty();
+  }
+
+  @Test
+  void badPolicies_areRejected() {
+    assertThatThrownBy(() -> ValuePolicy.of(long.class)).hasMessageContaining("use its wrapper");
+    assertThatThrownBy(() -> TEXT.timeToLive(Duration.ZERO)).hasMessageContaining("at least 1 ms");
+    assertThatThrownBy(() -> TEXT.timeToLiveFrom(value -> null).timeToLiveOf("v"))
+        .hasMessageContaining("timeToLiveFrom returned null");
+  }
+
+  @Test
+  void deleteMatching_worksInMemory() {
+    try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
+      CacheAside<String, String> aside = fleet.paddock().cacheAside("a", Codecs.string()).build();
+      List<String> keys = List.of("a1*", "b2*", "c3*", "a1x");
+      keys.forEach(key -> aside.put(key, "old"));
+
+      aside.deleteMatching("[a-b]?\\*");
+
+      assertThat(keys)
+          .map(key -> aside.get(key, () -> "new"))
+          .containsExactly("new", "new", "old", "old");
+    }
+  }
+}
