@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot;
 
+import dev.paddock.spring.boot.internal.NamedSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -73,7 +74,7 @@ public final class PaddockProperties {
   private final CacheSettings defaults = new CacheSettings();
 
   /** Settings of individual caches, by name. */
-  private final Map<String, NamedCacheSettings> caches = new LinkedHashMap<>();
+  private final Map<String, NamedCacheSettings> caches = new NamedSettings();
 
   /** Settings of the LeaseLock bean and of methods annotated with Leased. */
   private final LeaseSettings leases = new LeaseSettings();
@@ -412,7 +413,10 @@ public final class PaddockProperties {
      */
     private @Nullable Double jitter;
 
-    /** Beta of probabilistic early refresh: 0 (never) to 10, 0 by default. */
+    /**
+     * Refresh hot keys before they expire: true (1), false (0) or a beta up to 10, false by
+     * default.
+     */
     private @Nullable Double earlyRefresh;
 
     /** Fraction of the TTL after which a hit refreshes: above 0 to 1, 1 (not early) by default. */
@@ -615,7 +619,8 @@ public final class PaddockProperties {
     }
 
     /**
-     * {@code early-refresh}: Beta of probabilistic early refresh: 0 (never) to 10, 0 by default.
+     * {@code early-refresh}: Refresh hot keys before they expire: true (1), false (0) or a beta up
+     * to 10, false by default.
      */
     public @Nullable Double getEarlyRefresh() {
       return earlyRefresh;

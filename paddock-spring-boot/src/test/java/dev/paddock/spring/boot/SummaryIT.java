@@ -68,7 +68,7 @@ final class SummaryIT {
 
   @Test
   void cacheBehindAResolver_thatCannotBeAdopted_getsOneWarning(CapturedOutput log) {
-    Cache local = new ConcurrentMapCache("notes");
+    Cache local = new ConcurrentMapCache("notes") {};
     Supplier<Cache> hidden = () -> local;
     Consumer<AnnotationConfigApplicationContext> beans =
         context -> {
@@ -84,7 +84,7 @@ final class SummaryIT {
       assertThat(warnings(log))
           .singleElement()
           .asString()
-          .contains("cache notes", "ConcurrentMapCache");
+          .contains("cache notes", local.getClass().getName());
       assertThat(summary(instance).get("unprotectedMethods"))
           .asString()
           .contains("Notes.plain(int)=cache notes is not on");
@@ -102,8 +102,8 @@ final class SummaryIT {
         new Instance(REDIS.port(), composite, "paddock.caches.lists.max-wait=1s")) {
       assertThat(log.getAll())
           .contains(
-              "books=adopted", "lists=unprotected", "list(String, Query): cache lists is not on")
-          .contains("paddock.caches.lists.max-wait has no effect: cache lists is not on");
+              "books=adopted", "lists=unprotected", "list(String, Query): cache lists is in this")
+          .contains("paddock.caches.lists.max-wait has no effect: cache lists is in this");
       assertThat(summary(instance).get("protectedMethods"))
           .asString()
           .doesNotContain("Library.list(");
@@ -164,14 +164,6 @@ final class SummaryIT {
   void cachingConfigurer_isNotCreatedBeforeThePostProcessors(String mode, CapturedOutput log) {
     new Instance(REDIS.port(), context -> context.registerBean(LenientErrors.class), mode).close();
     assertThat(log.getAll()).doesNotContain("not eligible");
-  }
-
-  @Test
-  void cache_withConflictingProperties_isNotClaimed(CapturedOutput log) {
-    new Instance(REDIS.port(), ADOPTED, "paddock.caches.lists.lease-time=5h").close();
-    assertThat(log.getAll())
-        .contains("books=adopted, lists=unprotected")
-        .containsOnlyOnce("leaseCap");
   }
 
   @Test

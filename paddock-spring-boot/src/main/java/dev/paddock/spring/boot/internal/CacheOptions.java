@@ -12,8 +12,10 @@ import dev.paddock.LoadLimit;
 import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.internal.NamedSettings.Variable;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -219,7 +221,7 @@ public final class CacheOptions {
       String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
     applyLoadLimit(cache, properties, builder);
     for (Option<?> option : ALL) {
-      option.apply(cache, properties, builder);
+      option.apply(cache, properties, builder, false);
     }
   }
 
@@ -234,7 +236,7 @@ public final class CacheOptions {
     }
     for (Option<?> option : ALL) {
       if (names.contains(option.name)) {
-        option.apply(cache, properties, builder);
+        option.apply(cache, properties, builder, false);
       }
     }
   }
@@ -246,8 +248,8 @@ public final class CacheOptions {
       CacheBuilder<Object, Object> builder,
       Set<String> names) {
     for (Option<?> option : ALL) {
-      if (names.contains(option.name) && own(cache, properties, option.value).isPresent()) {
-        option.apply(cache, properties, builder);
+      if (names.contains(option.name)) {
+        option.apply(cache, properties, builder, true);
       }
     }
   }
@@ -310,33 +312,87 @@ public final class CacheOptions {
   /** Returns the value of a property that is set for this very cache. */
   public static <T> Optional<T> own(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
-    return Optional.ofNullable(properties.getCaches().get(cache)).map(setting);
+    return variable(cache, properties, setting)
+        .map(Variable::settings)
+        .or(() -> Optional.ofNullable(properties.getCaches().get(cache)))
+        .map(setting);
   }
 
-  /** Returns the full name of the property that {@link #get} takes its value from. */
+  private static Optional<Variable> variable(
+      String cache,
+      PaddockProperties properties,
+      Function<CacheSettings, ? extends @Nullable Object> setting) {
+    return NamedSettings.variables(cache, properties).stream()
+        .filter(each -> setting.apply(each.settings()) != null)
+        .findFirst();
+  }
+
+  /** Whether a cache has properties of its own. */
+  public static boolean isConfigured(String cache, PaddockProperties properties) {
+    return properties.getCaches().containsKey(cache)
+        || !NamedSettings.variables(cache, properties).isEmpty();
+  }
+
+  /** Returns a name for each group of settings, beginning with "" for the defaults. */
+  public static Set<String> names(PaddockProperties properties) {
+    Set<String> names = new LinkedHashSet<>(List.of(""));
+    names.addAll(properties.getCaches().keySet());
+    NamedSettings.variables(properties).forEach(each -> names.add(each.cache()));
+    return names;
+  }
+
+  /** Returns the property or environment variable that {@link #get} takes its value from. */
   public static <T> String source(
       String cache,
       PaddockProperties properties,
       String name,
       Function<CacheSettings, @Nullable T> setting) {
     boolean own = own(cache, properties, setting).isPresent();
-    return own ? property(cache, name) : "paddock.defaults." + name;
+    return variable(cache, properties, setting)
+        .map(Variable::name)
+        .orElse(own ? property(cache, name) : "paddock.defaults." + name);
+  }
+
+  /**
+   * Ignores an environment variable with an invalid value, so that the next value applies.
+   *
+   * @throws InvalidPropertyException if the value is a property's
+   */
+  static <T> void reject(
+      String cache,
+      PaddockProperties properties,
+      String name,
+      Function<CacheSettings, @Nullable T> setting,
+      IllegalArgumentException reason) {
+    var invalid =
+        new InvalidPropertyException(
+            source(cache, properties, name, setting),
+            get(cache, properties, setting).orElseThrow(),
+            reason);
+    Variable variable = variable(cache, properties, setting).orElseThrow(() -> invalid);
+    NamedSettings.variables(properties).remove(variable);
+    Logs.of(PaddockProperties.class).warn("Ignoring " + invalid.getMessage());
   }
 
   /** Returns the name of a cache's property, as it has to be written in a properties file. */
   public static String property(String cache, String name) {
-    if (cache.matches("[A-Za-z0-9][\\w-]*")) {
-      return "paddock.caches." + cache + "." + name;
-    }
+    return (cache.matches("[A-Za-z0-9][\\w-]*") ? "paddock.caches." + cache : bracketed(cache))
+        + "."
+        + name;
+  }
+
+  /** Returns the prefix of a cache's properties in the form that suits every name. */
+  public static String bracketed(String cache) {
     StringBuilder text = new StringBuilder("paddock.caches[");
-    for (char c : cache.toCharArray()) {
+    for (int i = 0; i < cache.length(); i++) {
+      char c = cache.charAt(i);
       if (c < ' ' || c > '~') {
         text.append("\\u").append(HexFormat.of().toHexDigits(c));
       } else {
         text.append(":= \\".indexOf(c) < 0 ? "" : "\\").append(c);
       }
     }
-    return text + "]." + name;
+    return text + "]";
   }
 
   private static int bytes(DataSize size) {
@@ -353,15 +409,21 @@ public final class CacheOptions {
       BiConsumer<CacheBuilder<Object, Object>, T> setter,
       Function<CacheConfiguration<?, ?>, @Nullable Object> inForce) {
 
-    void apply(String cache, PaddockProperties properties, CacheBuilder<Object, Object> builder) {
-      T chosen = get(cache, properties, value).orElse(null);
+    void apply(
+        String cache,
+        PaddockProperties properties,
+        CacheBuilder<Object, Object> builder,
+        boolean ownOnly) {
+      T chosen =
+          (ownOnly ? own(cache, properties, value) : get(cache, properties, value)).orElse(null);
       if (chosen == null) {
         return;
       }
       try {
         setter.accept(builder, chosen);
       } catch (IllegalArgumentException e) {
-        throw new InvalidPropertyException(source(cache, properties, name, value), chosen, e);
+        reject(cache, properties, name, value, e);
+        apply(cache, properties, builder, ownOnly);
       }
     }
   }

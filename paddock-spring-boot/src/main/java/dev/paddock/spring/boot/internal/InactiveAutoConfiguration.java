@@ -4,28 +4,105 @@
  */
 package dev.paddock.spring.boot.internal;
 
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.commons.logging.Log;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
-/** Warns that nothing is cached or locked through Paddock without Spring Data Redis. */
+/** Warns of what an application loses if Paddock is switched off or lacks Spring Data Redis. */
 @AutoConfiguration
-@ConditionalOnMissingClass("org.springframework.data.redis.connection.RedisConnectionFactory")
 public final class InactiveAutoConfiguration implements SmartInitializingSingleton {
-  private final Environment environment;
+  private static final Log log = Logs.named("PaddockAutoConfiguration");
+  private static final String FACTORY =
+      "org.springframework.data.redis.connection.RedisConnectionFactory";
 
-  public InactiveAutoConfiguration(Environment environment) {
+  private final Environment environment;
+  private final ConfigurableListableBeanFactory beans;
+  private final boolean hasRedis;
+
+  public InactiveAutoConfiguration(Environment environment, ConfigurableListableBeanFactory beans) {
     this.environment = environment;
+    this.beans = beans;
+    this.hasRedis = ClassUtils.isPresent(FACTORY, beans.getBeanClassLoader());
   }
 
   @Override
   public void afterSingletonsInstantiated() {
-    if (environment.getProperty("paddock.enabled", Boolean.class, true)) {
-      Logs.named("PaddockAutoConfiguration")
-          .warn(
-              "Paddock is inactive, because Spring Data Redis is not on the class path."
-                  + " No cache is protected, and @Leased takes no lock.");
+    if (!Binder.get(environment).bind("paddock.enabled", Boolean.class).orElseGet(() -> true)) {
+      List<String> losses = losses();
+      if (!losses.isEmpty()) {
+        log.warn(
+            "paddock.enabled=false switches off more than stampede protection:\n  "
+                + String.join("\n  ", losses)
+                + "\nTo keep these, set paddock.defaults.protection=off instead.");
+      }
+    } else if (!hasRedis) {
+      log.warn(
+          "Paddock is inactive, because Spring Data Redis is not on the class path."
+              + " No cache is protected, and @Leased takes no lock.");
     }
+  }
+
+  private List<String> losses() {
+    List<String> losses = new ArrayList<>();
+    Set<String> leased = leasedMethods();
+    if (!leased.isEmpty()) {
+      losses.add("@Leased takes no lock, so every instance runs " + String.join(", ", leased));
+    }
+    PaddockProperties properties = PropertyBinding.bind(environment, new IgnoreErrorsBindHandler());
+    Set<String> expiry = new TreeSet<>();
+    for (String cache : CacheOptions.names(properties)) {
+      if (CacheOptions.get(cache, properties, CacheSettings::getTimeToLive).isPresent()) {
+        expiry.add(
+            CacheOptions.source(cache, properties, "time-to-live", CacheSettings::getTimeToLive));
+      }
+      if (CacheOptions.get(cache, properties, CacheSettings::getJitter).isPresent()) {
+        expiry.add(CacheOptions.source(cache, properties, "jitter", CacheSettings::getJitter));
+      }
+    }
+    if (!expiry.isEmpty()) {
+      losses.add(
+          "Spring's caches ignore "
+              + String.join(", ", expiry)
+              + ", so their values may never expire");
+    }
+    if (properties.getOutbox().isEnabled()) {
+      losses.add("paddock.outbox.enabled is ignored, so a crash can lose an eviction");
+    }
+    return losses;
+  }
+
+  private Set<String> leasedMethods() {
+    Set<String> found = new TreeSet<>();
+    for (String name : beans.getBeanDefinitionNames()) {
+      try {
+        Class<?> type = beans.getType(name, false);
+        Class<?> user = type == null ? Object.class : ClassUtils.getUserClass(type);
+        if (!user.getName().startsWith("org.springframework.")) {
+          for (Method method : ReflectionUtils.getUniqueDeclaredMethods(user)) {
+            if (AnnotatedElementUtils.hasAnnotation(method, Leased.class)) {
+              found.add(ClassUtils.getQualifiedMethodName(method));
+            }
+          }
+        }
+      } catch (RuntimeException | LinkageError e) {
+        log.debug("Cannot list the methods of bean " + name, e);
+      }
+    }
+    return found;
   }
 }

@@ -22,7 +22,7 @@ import org.springframework.util.ClassUtils;
 /** Turns the load limit properties into limits. */
 public final class LoadLimits {
   private static final String DATA_SOURCE = "javax.sql.DataSource";
-  private static final String BULKHEAD = ".max-concurrent-loads";
+  private static final String BULKHEAD = "max-concurrent-loads";
 
   private LoadLimits() {}
 
@@ -35,10 +35,13 @@ public final class LoadLimits {
     LoadLimitSettings settings = properties.getLoadLimits().get(name);
     Integer permits = settings == null ? null : settings.getPermits();
     if (settings == null || permits == null) {
-      throw new InvalidPropertyException(
-          CacheOptions.source(cache, properties, "load-limit", CacheSettings::getLoadLimit),
-          name,
+      CacheOptions.reject(
+          cache,
+          properties,
+          "load-limit",
+          CacheSettings::getLoadLimit,
           new IllegalArgumentException("set paddock.load-limits." + name + ".permits"));
+      return forCache(cache, properties);
     }
     try {
       return new LoadLimit(
@@ -64,7 +67,7 @@ public final class LoadLimits {
   /** Rejects invalid limits, and warns of those that are unused or too small to be safe. */
   public static void check(PaddockProperties properties, ListableBeanFactory beans) {
     Set<String> unused = new TreeSet<>(properties.getLoadLimits().keySet());
-    Stream.concat(Stream.of(""), properties.getCaches().keySet().stream())
+    CacheOptions.names(properties).stream()
         .flatMap(cache -> Stream.ofNullable(forCache(cache, properties)))
         .forEach(limit -> unused.remove(limit.name()));
     if (!unused.isEmpty()) {
@@ -79,13 +82,13 @@ public final class LoadLimits {
                 sizes.put(
                     "paddock.load-limits." + name + ".permits",
                     unused.contains(name) ? null : limit.getPermits()));
-    sizes.put("paddock" + BULKHEAD, properties.getMaxConcurrentLoads());
-    sizes.put("paddock.defaults" + BULKHEAD, properties.getDefaults().getMaxConcurrentLoads());
+    sizes.put("paddock." + BULKHEAD, properties.getMaxConcurrentLoads());
+    sizes.put("paddock.defaults." + BULKHEAD, properties.getDefaults().getMaxConcurrentLoads());
     properties
         .getCaches()
         .forEach(
             (name, cache) ->
-                sizes.put("paddock.caches." + name + BULKHEAD, cache.getMaxConcurrentLoads()));
+                sizes.put(CacheOptions.property(name, BULKHEAD), cache.getMaxConcurrentLoads()));
     sizes.values().removeIf(size -> size == null || size > 1);
     if (!sizes.isEmpty() && hasPool(beans)) {
       Logs.of(LoadLimitSettings.class)

@@ -10,6 +10,9 @@ import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,16 +47,19 @@ public final class AdoptedOptions {
 
   private final String name;
   private final PaddockProperties properties;
+  private final boolean hasMaxWait;
+  private final @Nullable Duration timeToLive;
 
   public AdoptedOptions(String name, PaddockProperties properties) {
     this.name = name;
     this.properties = properties;
+    this.hasMaxWait = get(CacheSettings::getMaxWait).isPresent();
+    this.timeToLive = own(CacheSettings::getTimeToLive);
   }
 
   public static boolean adoptsAny(PaddockProperties properties) {
-    return !Boolean.FALSE.equals(properties.getDefaults().getAdopt())
-        || properties.getCaches().values().stream()
-            .anyMatch(each -> Boolean.TRUE.equals(each.getAdopt()));
+    return CacheOptions.names(properties).stream()
+        .anyMatch(name -> CacheOptions.get(name, properties, CacheSettings::getAdopt).orElse(true));
   }
 
   public boolean isAdopted() {
@@ -65,18 +71,37 @@ public final class AdoptedOptions {
   }
 
   public boolean hasMaxWait() {
-    return get(CacheSettings::getMaxWait).isPresent();
+    return hasMaxWait;
   }
 
   /** The TTL that replaces the application's, or null. */
   public @Nullable Duration timeToLive() {
-    return own(CacheSettings::getTimeToLive);
+    return timeToLive;
   }
 
   public boolean refreshesEarly() {
+    return hasBeta() || hasRefreshPoint();
+  }
+
+  private boolean hasBeta() {
     Double beta = own(CacheSettings::getEarlyRefresh);
+    return beta != null && beta > 0;
+  }
+
+  private boolean hasRefreshPoint() {
     Double part = own(CacheSettings::getEarlyRefreshAt);
-    return (beta != null && beta > 0) || (part != null && part < 1);
+    return part != null && part < 1;
+  }
+
+  /** Describes each setting that is dropped because it conflicts with another. */
+  public List<String> conflicts() {
+    List<String> conflicts = new ArrayList<>(LeaseBounds.of(name, properties).conflicts());
+    if (hasBeta() && hasRefreshPoint()) {
+      conflicts.add(
+          CacheOptions.source(name, properties, "early-refresh", CacheSettings::getEarlyRefresh)
+              + " has no effect: early-refresh-at is set too. Remove one of them");
+    }
+    return conflicts;
   }
 
   /**
@@ -97,12 +122,22 @@ public final class AdoptedOptions {
   }
 
   void apply(CacheBuilder<Object, Object> builder) {
-    CacheOptions.apply(name, properties, builder, NAMES);
-    CacheOptions.applyOwn(name, properties, builder, OWN_NAMES);
+    Set<String> common = new HashSet<>(NAMES);
+    LeaseBounds lease = LeaseBounds.of(name, properties);
+    if (!lease.conflicts().isEmpty()) {
+      common.removeAll(LeaseBounds.NAMES);
+      lease.apply(builder);
+    }
+    CacheOptions.apply(name, properties, builder, common);
+    Set<String> own = new HashSet<>(OWN_NAMES);
+    if (hasBeta() && hasRefreshPoint()) {
+      own.remove("early-refresh");
+    }
+    CacheOptions.applyOwn(name, properties, builder, own);
     if (own(CacheSettings::getJitter) == null) {
       builder.jitter(0);
     }
-    if (!hasMaxWait()) {
+    if (get(CacheSettings::getMaxWait).isEmpty()) {
       builder.maxWait(get(CacheSettings::getMaxLoadTime).orElse(MAX_LOAD_TIME));
     }
     if (get(CacheSettings::getAdaptiveWaiting).isEmpty()) {

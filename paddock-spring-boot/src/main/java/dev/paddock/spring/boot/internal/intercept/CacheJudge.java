@@ -5,6 +5,8 @@
 package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
@@ -30,6 +32,18 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
   /** Judges the cache that a manager or resolver will return for a name. */
   Verdict cache(@Nullable Object source, String name) {
     CacheGraph graph = new CacheGraph(source);
+    Verdict verdict = beforeFirstCall(source, graph, name);
+    boolean onlyLocal =
+        graph.all(CacheManager.class).findAny().isPresent() && ForeignCaches.isLocal(graph);
+    return verdict.equals(Verdict.UNKNOWN)
+            && !onlyLocal
+            && foreign.isRequested(name)
+            && new AdoptedOptions(name, properties).isAdopted()
+        ? Verdict.ADOPTED_OR_COORDINATED
+        : verdict;
+  }
+
+  private Verdict beforeFirstCall(@Nullable Object source, CacheGraph graph, String name) {
     if (source == null || (source instanceof CacheResolver && !reachesRedis(graph))) {
       return Verdict.UNKNOWN;
     }
@@ -67,6 +81,9 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
     if (cache.equals(Verdict.COORDINATED)) {
       return kind == ResultKind.BLOCKING ? cache : Verdict.NOT_BLOCKING;
     }
+    if (cache.equals(Verdict.ADOPTED_OR_COORDINATED)) {
+      return kind == ResultKind.BLOCKING ? cache : Verdict.UNKNOWN;
+    }
     boolean supported =
         !cache.equals(Verdict.ADOPTED)
             || kind == ResultKind.BLOCKING
@@ -82,7 +99,11 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
       return Verdict.NATIVE;
     }
     if (!new AdoptedOptions(name, properties).isAdopted()) {
-      return Verdict.unprotected("adoption is switched off for cache " + name, false);
+      return Verdict.unprotected(
+          "adoption is switched off for cache "
+              + name
+              + ". protection=off would keep its TTL and jitter",
+          false);
     }
     if (source instanceof NoOpCacheManager || source instanceof NoOpCache) {
       return Verdict.unprotected("caching is switched off", false);
@@ -94,23 +115,30 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
             .noneMatch(each -> AdoptedWriter.isAdopted(each.writer()))) {
       return Verdict.COORDINATED;
     }
+    if (!mayBeShared) {
+      return Verdict.unprotected("cache " + name + " is in this process only", false);
+    }
     if (graph.writerFields().isEmpty()) {
+      boolean declined =
+          CacheOptions.get(name, properties, CacheSettings::getCoordinate).isPresent();
       return Verdict.unprotected(
           "cache "
               + name
               + " is not on Spring Data Redis: no RedisCache was found behind "
               + ClassUtils.getUserClass(source).getName()
-              + (mayBeShared
-                  ? ". If it is shared, set paddock.caches." + name + ".coordinate=true"
-                  : ""),
-          true);
+              + (declined
+                  ? ""
+                  : ". If it is shared, set "
+                      + CacheOptions.property(name, "coordinate")
+                      + "=true, and otherwise set it to false"),
+          !declined);
     }
     // Adoption has logged each of its refusals.
     for (CacheGraph.WriterField field : graph.writerFields()) {
       if (AdoptedWriter.isAdopted(field.writer())) {
         return name.isEmpty() || AdoptedWriter.protects(field.writer(), name)
             ? Verdict.ADOPTED
-            : Verdict.unprotected("the properties of cache " + name + " conflict", false);
+            : Verdict.unprotected("cache " + name + " could not be opened", false);
       }
     }
     return Verdict.unprotected(

@@ -4,13 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.PropertyBinding;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.foreign.ForeignProxies;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
@@ -39,9 +38,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   /** A manager may be created before all post-processors, which is too early for other beans. */
   private boolean isRequested() {
     try {
-      PaddockProperties properties =
-          Binder.get(environment).bindOrCreate("paddock", PaddockProperties.class);
-      return ForeignCaches.requestedBy(properties) != null;
+      return ForeignCaches.requestedBy(PropertyBinding.bind(environment)) != null;
     } catch (BindException e) {
       // The properties bean reports it.
       return false;

@@ -4,12 +4,16 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import static dev.paddock.spring.boot.internal.NamedSettings.letters;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.NamedSettings;
+import dev.paddock.spring.boot.internal.NamedSettings.Variable;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
@@ -18,11 +22,14 @@ import dev.paddock.spring.boot.internal.writer.CacheExpiry;
 import dev.paddock.spring.boot.internal.writer.CacheGraph;
 import java.beans.PropertyDescriptor;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -41,13 +48,27 @@ final class IdleProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
   private static final Set<String> SWITCHES =
-      Set.of("adopt", "coordinate", "enabled", "protection");
+      Set.of("adopt", "coordinate", "enabled");
+
+  /** Callers get their hits from a method's first cache, and wait there. */
+  private static final Set<String> OF_FIRST_CACHE =
+      Set.of("early-refresh", "early-refresh-at", "max-wait", "otherwise", "adaptive-waiting");
+
+  private static final String BULKHEAD = "max-concurrent-loads";
+  private static final String NO_CACHE =
+      " names no cache that is known at startup; it applies only if one is created later";
+  private static final String USE_LOAD_LIMIT =
+      "it applies only to Paddock's own cache manager. To limit other loads, define"
+          + " paddock.load-limits.<name>.permits and set load-limit=<name>";
+
+  /** A property that is set, and the name by which the user has set it. */
+  private record Setting(String property, Object value, String source) {}
 
   private final ConfigurableListableBeanFactory beans;
   private final PaddockProperties properties;
   private final boolean hasOwnManager;
   private final List<String> asides = new ArrayList<>();
-  private final List<String> findings = new ArrayList<>();
+  private final Set<String> findings = new LinkedHashSet<>();
 
   IdleProperties(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
     this.beans = beans;
@@ -56,61 +77,137 @@ final class IdleProperties {
     Beans.existing(beans, TemplateAsides.class).forEach(each -> asides.addAll(each.names()));
   }
 
-  void report(Set<String> annotated, Map<String, Verdict> verdicts) {
-    check(DEFAULTS, properties.getDefaults(), null);
-    Set<String> known = properties.getCaches().isEmpty() ? annotated : knownNames(annotated);
-    properties
-        .getCaches()
-        .forEach(
-            (name, settings) -> {
-              if (known.contains(name)) {
-                check("paddock.caches." + name, settings, verdicts.get(name));
-                checkRefresh(name, verdicts.get(name));
-              } else {
-                checkUnknown(name, known);
-              }
-            });
+  void report(Set<String> annotated, Map<String, Verdict> verdicts, Map<String, String> readFirst) {
+    check(settings(properties.getDefaults(), name -> DEFAULTS + "." + name), null, true);
+    checkProcessLimits(verdicts.values());
+    Set<String> names = CacheOptions.names(properties);
+    names.forEach(name -> findings.addAll(new AdoptedOptions(name, properties).conflicts()));
+    Set<String> known = names.size() == 1 ? Set.of() : knownNames(annotated);
+    for (String name : known) {
+      List<Setting> own = own(name);
+      Verdict verdict = verdicts.getOrDefault(name, asides.contains(name) ? Verdict.ADOPTED : null);
+      check(own, verdict, false);
+      checkRefresh(name, own, verdicts.get(name));
+      checkOrder(own, readFirst.getOrDefault(name, name));
+      findings.addAll(new AdoptedOptions(name, properties).conflicts());
+    }
+    for (String name : properties.getCaches().keySet()) {
+      // Spring also makes up a name for each variable.
+      if (!known.contains(name)
+          && NamedSettings.variables(name, properties).stream()
+              .noneMatch(each -> each.cache().equals(name))) {
+        checkUnknown(name, known);
+      }
+    }
+    for (Variable variable : NamedSettings.variables(properties)) {
+      if (known.stream().noneMatch(name -> letters(name).equals(variable.cache()))) {
+        findings.add(variable.name() + NO_CACHE);
+      }
+    }
     if (!findings.isEmpty()) {
       log.warn(String.join("\n  ", findings));
     }
   }
 
-  private void check(String prefix, CacheSettings settings, @Nullable Verdict verdict) {
-    boolean unknown = verdict == null || verdict.equals(Verdict.UNKNOWN);
+  private List<Setting> own(String cache) {
+    List<Setting> own = new ArrayList<>();
+    for (Variable variable : NamedSettings.variables(cache, properties)) {
+      own.addAll(settings(variable.settings(), name -> variable.name()));
+    }
+    CacheSettings named = properties.getCaches().get(cache);
+    if (named != null) {
+      for (Setting setting : settings(named, name -> CacheOptions.property(cache, name))) {
+        if (own.stream().noneMatch(each -> each.property.equals(setting.property))) {
+          own.add(setting);
+        }
+      }
+    }
+    return own;
+  }
+
+  private static List<Setting> settings(CacheSettings settings, UnaryOperator<String> source) {
+    List<Setting> set = new ArrayList<>();
+    BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(settings);
+    for (PropertyDescriptor property : bean.getPropertyDescriptors()) {
+      String name = DataObjectPropertyName.toDashedForm(property.getName());
+      Object value = bean.getPropertyValue(property.getName());
+      if (property.getWriteMethod() != null && value != null && !ObjectUtils.isEmpty(value)) {
+        set.add(new Setting(name, value, source.apply(name)));
+      }
+    }
+    return set;
+  }
+
+  private void check(List<Setting> settings, @Nullable Verdict verdict, boolean defaults) {
+    boolean unknown =
+        verdict == null
+            || verdict.equals(Verdict.UNKNOWN)
+            || verdict.equals(Verdict.ADOPTED_OR_COORDINATED);
+    Predicate<String> notAboutLoads =
+        name ->
+            !SWITCHES.contains(name)
+                && !name.equals("protection")
+                && !AdoptedOptions.NAMES.contains(name);
     if (Verdict.ADOPTED.equals(verdict) || (unknown && !hasOwnManager)) {
+      note(settings, BULKHEAD::equals, USE_LOAD_LIMIT);
       note(
-          prefix,
           settings,
-          name ->
-              !SWITCHES.contains(name)
-                  && !AdoptedOptions.NAMES.contains(name)
-                  && !AdoptedOptions.OWN_NAMES.contains(name),
+          notAboutLoads.and(
+              name -> !name.equals(BULKHEAD) && !AdoptedOptions.OWN_NAMES.contains(name)),
           "it applies only to Paddock's own cache manager");
-      if (prefix.equals(DEFAULTS)) {
+      if (defaults) {
         note(
-            prefix,
             settings,
             AdoptedOptions.OWN_NAMES::contains,
             "an adopted cache takes it only from paddock.caches.<name>");
       }
     } else if (Verdict.COORDINATED.equals(verdict)) {
-      note(
-          prefix,
-          settings,
-          name -> !SWITCHES.contains(name) && !AdoptedOptions.NAMES.contains(name),
-          "Paddock only coordinates the loads of this cache");
+      note(settings, notAboutLoads, "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
       note(
-          prefix,
           settings,
           Set.of("adopt", "protection")::contains,
           "the cache belongs to Paddock's own manager");
     } else if (verdict != null && !unknown) {
-      note(prefix, settings, name -> !SWITCHES.contains(name), verdict.reason());
+      note(settings, name -> !SWITCHES.contains(name), verdict.reason());
     }
   }
 
-  private void checkRefresh(String name, @Nullable Verdict verdict) {
+  /** These limits belong to the Paddock bean, through which no other cache loads. */
+  private void checkProcessLimits(Collection<Verdict> verdicts) {
+    boolean others =
+        !asides.isEmpty()
+            || verdicts.stream()
+                .anyMatch(
+                    each -> !each.equals(Verdict.NATIVE) && (each.isProtected() || !hasOwnManager));
+    String idle = " has no effect on adopted caches, coordinated caches and cache-aside: ";
+    if (others && properties.getMaxConcurrentLoads() != null) {
+      findings.add("paddock." + BULKHEAD + idle + USE_LOAD_LIMIT);
+    }
+    if (others && properties.getMaxQueuedLoads() != null) {
+      findings.add("paddock.max-queued-loads" + idle + "set paddock.defaults.max-queued-loads");
+    }
+  }
+
+  private void checkOrder(List<Setting> own, String first) {
+    List<Setting> ofFirst = own(first);
+    for (Setting setting : own) {
+      if (OF_FIRST_CACHE.contains(setting.property)
+          && ofFirst.stream()
+              .noneMatch(
+                  each ->
+                      each.property.equals(setting.property) && each.value.equals(setting.value))) {
+        findings.add(
+            setting.source
+                + " has no effect on calls that get their value from cache "
+                + first
+                + ", which is read first: set "
+                + CacheOptions.property(first, setting.property));
+      }
+    }
+  }
+
+  private void checkRefresh(String name, List<Setting> own, @Nullable Verdict verdict) {
     AdoptedOptions options = new AdoptedOptions(name, properties);
     if (!Verdict.ADOPTED.equals(verdict) || !options.refreshesEarly()) {
       return;
@@ -123,54 +220,40 @@ final class IdleProperties {
       }
     }
     if (!obstacles.isEmpty() && !obstacles.contains(null)) {
-      note(
-          "paddock.caches." + name,
-          requireNonNull(properties.getCaches().get(name)),
-          property -> property.startsWith("early-refresh"),
-          requireNonNull(obstacles.get(0)));
+      note(own, property -> property.startsWith("early-refresh"), requireNonNull(obstacles.get(0)));
     }
   }
 
-  private void note(String prefix, CacheSettings settings, Predicate<String> idle, String reason) {
-    BeanWrapper bean = PropertyAccessorFactory.forBeanPropertyAccess(settings);
-    for (PropertyDescriptor property : bean.getPropertyDescriptors()) {
-      String name = DataObjectPropertyName.toDashedForm(property.getName());
-      if (property.getWriteMethod() != null
-          && !ObjectUtils.isEmpty(bean.getPropertyValue(property.getName()))
-          && idle.test(name)) {
-        findings.add(prefix + "." + name + " has no effect: " + reason);
+  private void note(List<Setting> settings, Predicate<String> idle, String reason) {
+    for (Setting setting : settings) {
+      if (idle.test(setting.property)) {
+        findings.add(setting.source + " has no effect: " + reason);
       }
     }
   }
 
   private void checkUnknown(String name, Set<String> known) {
-    String prefix = "paddock.caches." + name + ".* ";
+    String all = CacheOptions.property(name, "*");
     for (String cache : known) {
-      if (letters(cache).equalsIgnoreCase(letters(name))) {
+      if (letters(cache).equals(letters(name))) {
         findings.add(
-            prefix
-                + "has no effect on the cache \""
+            all
+                + " has no effect on the cache \""
                 + cache
-                + "\": write paddock.caches["
-                + cache
-                + "].*");
+                + "\": write "
+                + CacheOptions.bracketed(cache)
+                + ".*");
         return;
       }
     }
     if (known.stream().noneMatch(cache -> renames(name, cache))) {
-      findings.add(
-          prefix
-              + "names no cache that is known at startup; it applies only if one is created later");
+      findings.add(all + NO_CACHE);
     }
   }
 
   /** A tenant manager may call the cache "plans" by a name such as "north:plans". */
   private static boolean renames(String name, String cache) {
     return name.matches("(.*\\P{Alnum})?" + Pattern.quote(cache) + "(\\P{Alnum}.*)?");
-  }
-
-  private static String letters(String name) {
-    return name.replaceAll("[^\\p{L}\\p{N}]", "");
   }
 
   private Set<String> knownNames(Set<String> annotated) {

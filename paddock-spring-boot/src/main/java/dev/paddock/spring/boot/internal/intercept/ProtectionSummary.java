@@ -18,6 +18,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,10 @@ public final class ProtectionSummary {
   private final Map<String, Verdict> caches = new ConcurrentSkipListMap<>();
   private final CacheJudge judge;
   private final Set<String> annotatedNames = new HashSet<>();
+
+  /** For each cache that methods read, a protected cache that is read before it, or else itself. */
+  private final Map<String, String> readFirst = new HashMap<>();
+
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final Map<String, Verdict> methods = new ConcurrentSkipListMap<>();
   private final Map<MethodClassKey, Boolean> observed = new ConcurrentHashMap<>();
@@ -98,7 +103,7 @@ public final class ProtectionSummary {
         inspectLazy(name, aspects);
       }
     }
-    new IdleProperties(beans, properties).report(annotatedNames, caches);
+    new IdleProperties(beans, properties).report(annotatedNames, caches, readFirst);
     if (methods.isEmpty()) {
       return;
     }
@@ -241,12 +246,19 @@ public final class ProtectionSummary {
       source = simple.getCacheManager();
     }
     Verdict best = null;
+    String first = null;
     for (String cache : operation.getCacheNames()) {
       if (source instanceof CacheManager manager) {
         foreign.onDeclared(cache, manager);
       }
       Verdict verdict = judge.cache(source, cache);
       caches.merge(cache, verdict, Verdict::better);
+      if (first == null) {
+        readFirst.put(cache, cache);
+        first = verdict.isProtected() ? cache : null;
+      } else {
+        readFirst.putIfAbsent(cache, first);
+      }
       verdict = judge.call(verdict, source, method);
       best = best == null ? verdict : best.better(verdict);
     }

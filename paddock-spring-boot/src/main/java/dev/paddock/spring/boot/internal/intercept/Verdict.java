@@ -9,6 +9,10 @@ record Verdict(String mode, String reason, boolean warn) {
   static final Verdict ADOPTED = new Verdict("adopted", "", false);
   static final Verdict NATIVE = new Verdict("native", "", false);
   static final Verdict COORDINATED = new Verdict("coordinated", "", false);
+
+  /** Only a call shows the cache, which is coordinated unless it can be adopted. */
+  static final Verdict ADOPTED_OR_COORDINATED = new Verdict("adopted or coordinated", "", false);
+
   static final Verdict NOT_BLOCKING =
       unprotected("its cache is coordinated only for blocking methods", true);
   static final Verdict UNKNOWN =

@@ -9,6 +9,7 @@ import dev.paddock.LeaseTimeoutException;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.PropertyBinding;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -76,14 +77,15 @@ public final class LeasedMethod {
           "the name must have 1 to 200 characters and no control characters");
     }
     Duration leaseTime =
-        duration(resolve.apply(leased.leaseTime()), settings.getLeaseTime(), "leaseTime");
+        duration(method, resolve.apply(leased.leaseTime()), settings.getLeaseTime(), "leaseTime");
     Duration renewFor =
-        duration(resolve.apply(leased.renewFor()), settings.getRenewFor(), "renewFor");
+        duration(method, resolve.apply(leased.renewFor()), settings.getRenewFor(), "renewFor");
     LeaseOptions chosen =
         loggingLoss()
             .portableLeaseTime(leaseTime)
-            .waitTime(duration(resolve.apply(leased.waitTime()), Duration.ZERO, "waitTime"))
-            .holdAtLeast(duration(resolve.apply(leased.atLeastFor()), Duration.ZERO, "atLeastFor"));
+            .waitTime(duration(method, resolve.apply(leased.waitTime()), Duration.ZERO, "waitTime"))
+            .holdAtLeast(
+                duration(method, resolve.apply(leased.atLeastFor()), Duration.ZERO, "atLeastFor"));
     if (renewFor.compareTo(leaseTime) >= 0) {
       chosen = chosen.renewFor(renewFor);
     }
@@ -107,7 +109,8 @@ public final class LeasedMethod {
     return "@Leased on " + method.getDeclaringClass().getName() + "." + method.getName() + "(): ";
   }
 
-  private static Duration duration(String text, Duration otherwise, String attribute) {
+  private static Duration duration(
+      Method method, String text, Duration otherwise, String attribute) {
     Duration value;
     try {
       value = text.isEmpty() ? otherwise : DurationStyle.detectAndParse(text);
@@ -117,6 +120,10 @@ public final class LeasedMethod {
     }
     if (value.isNegative() || value.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(attribute + " must be between 0 and 1 day, is " + value);
+    }
+    String warning = PropertyBinding.missingUnit(attribute, text, Duration.class);
+    if (warning != null) {
+      log.warn(describe(method) + warning);
     }
     return value;
   }

@@ -136,7 +136,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     try {
       cache = builder.build();
     } catch (IllegalStateException e) {
-      throw new InvalidPropertyException("paddock.caches." + name, e);
+      throw new InvalidPropertyException(CacheOptions.property(name, "*"), e);
     }
     if (hasPool) {
       Coordinator.of(cache).reservePermits();
@@ -197,7 +197,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
   private void declareTypes(
       String name, PaddockProperties.NamedCacheSettings own, ValueTypes types) {
     for (int i = 0; i < own.getTypes().size(); i++) {
-      String property = "paddock.caches." + name + ".types[" + i + "]";
+      String property = CacheOptions.property(name, "types[" + i + "]");
       String text = own.getTypes().get(i);
       try {
         Type type = TypeNames.parse(text, loader);

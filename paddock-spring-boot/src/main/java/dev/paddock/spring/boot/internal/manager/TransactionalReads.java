@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.CacheConfiguration;
+import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.CacheTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -55,9 +56,9 @@ final class TransactionalReads {
             + " are not stored or protected inside transaction "
             + transaction
             + ", because they may contain uncommitted or outdated data. Make the transaction"
-            + " read-only at READ COMMITTED, or set paddock.caches["
-            + cache
-            + "].transaction-aware=false if it never changes this data. "
+            + " read-only at READ COMMITTED, or set "
+            + CacheOptions.bracketed(cache)
+            + ".transaction-aware=false if it never changes this data. "
             + CacheWarnings.ADOPT);
   }
 

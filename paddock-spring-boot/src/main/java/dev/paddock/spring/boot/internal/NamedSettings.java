@@ -1,0 +1,58 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.PaddockProperties.NamedCacheSettings;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * The map behind {@code paddock.caches}. It also holds the environment variables for caches, which
+ * fit no key, because a variable shows neither the case nor the separators of a cache's name.
+ */
+public final class NamedSettings extends LinkedHashMap<String, NamedCacheSettings> {
+  private static final long serialVersionUID = 1;
+
+  /**
+   * An environment variable that sets one property.
+   *
+   * @param cache the {@link #letters} of the names that it applies to
+   */
+  public record Variable(String name, String cache, CacheSettings settings) {}
+
+  final transient List<Variable> variables = new CopyOnWriteArrayList<>();
+
+  static NamedSettings of(PaddockProperties properties) {
+    return (NamedSettings) properties.getCaches();
+  }
+
+  /** Returns the variables for all caches, those with the highest precedence first. */
+  public static List<Variable> variables(PaddockProperties properties) {
+    return of(properties).variables;
+  }
+
+  /** Returns the variables for one cache. */
+  public static List<Variable> variables(String cache, PaddockProperties properties) {
+    List<Variable> all = variables(properties);
+    if (all.isEmpty()) {
+      return all;
+    }
+    String letters = letters(cache);
+    return all.stream().filter(each -> each.cache.equals(letters)).toList();
+  }
+
+  /** Returns the letters and digits of a name, in lower case. */
+  public static String letters(String name) {
+    StringBuilder letters = new StringBuilder();
+    name.codePoints()
+        .filter(Character::isLetterOrDigit)
+        .map(Character::toLowerCase)
+        .forEach(letters::appendCodePoint);
+    return letters.toString();
+  }
+}

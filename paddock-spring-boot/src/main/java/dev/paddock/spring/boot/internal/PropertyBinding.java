@@ -1,0 +1,275 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import static dev.paddock.spring.boot.internal.NamedSettings.letters;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * Binds {@link PaddockProperties} as people type them. It accepts {@code early-refresh=true} and
+ * environment variables for any cache name, and warns of numbers without a unit and of variables
+ * that set nothing.
+ */
+public final class PropertyBinding implements ConfigurationPropertiesBindHandlerAdvisor {
+  private static final String CACHES = "PADDOCK_CACHES_";
+  private static final Pattern BARE_NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
+
+  /** Kubernetes defines these for a service whose name begins with "paddock". */
+  private static final Pattern SERVICE_LINK = Pattern.compile(".*_(SERVICE_HOST|PORT(_.*)?)");
+
+  private static final Map<String, Double> BETAS =
+      Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
+
+  private final Environment environment;
+
+  public PropertyBinding(Environment environment) {
+    this.environment = environment;
+  }
+
+  @Override
+  public BindHandler apply(BindHandler parent) {
+    return new Handler(
+        parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
+  }
+
+  /**
+   * Binds a copy of the properties, without warnings.
+   *
+   * @throws BindException if a value has the wrong type
+   */
+  public static PaddockProperties bind(Environment environment) {
+    return bind(environment, BindHandler.DEFAULT);
+  }
+
+  static PaddockProperties bind(Environment environment, BindHandler parent) {
+    PaddockProperties properties = new PaddockProperties();
+    Binder.get(environment)
+        .bind(
+            "paddock",
+            Bindable.ofInstance(properties),
+            new Handler(parent, environment, warning -> {}));
+    return properties;
+  }
+
+  /** Returns a warning if a duration or size is written as a number other than 0, or else null. */
+  public static @Nullable String missingUnit(String name, String text, Class<?> type) {
+    if ((type != Duration.class && type != DataSize.class)
+        || !BARE_NUMBER.matcher(text.strip()).matches()) {
+      return null;
+    }
+    String advice =
+        type == Duration.class
+            ? "milliseconds. Write %2$ss for seconds, or %2$sms"
+            : "bytes. Write %2$sKB, %2$sMB or %2$sB";
+    return ("%s=%s has no unit, so it means %2$s " + advice + ".").formatted(name, text.strip());
+  }
+
+  /** Spring applies it to the properties of all beans, so it leaves other roots alone. */
+  private static final class Handler extends AbstractBindHandler {
+    private final Environment environment;
+    private final Consumer<String> log;
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /** The environment variables that Spring has looked for. */
+    private final Set<String> sought = new HashSet<>();
+
+    private @Nullable PaddockProperties properties;
+
+    /** The variable that is being bound apart from the other properties. */
+    private @Nullable String variable;
+
+    Handler(BindHandler parent, Environment environment, Consumer<String> log) {
+      super(parent);
+      this.environment = environment;
+      this.log = log;
+    }
+
+    @Override
+    public <T> @Nullable Bindable<T> onStart(
+        ConfigurationPropertyName name, Bindable<T> target, BindContext context) {
+      var instance = context.getDepth() == 0 ? target.getValue() : null;
+      if (instance != null && instance.get() instanceof PaddockProperties root) {
+        properties = root;
+      }
+      if (properties != null) {
+        sought.add(asVariable(name, Form.UNIFORM));
+        sought.add(asVariable(name, Form.ORIGINAL));
+      }
+      return super.onStart(name, target, context);
+    }
+
+    private static String asVariable(ConfigurationPropertyName name, Form form) {
+      return IntStream.range(0, name.getNumberOfElements())
+          .mapToObj(i -> name.getElement(i, form).replace('-', '_').toUpperCase(Locale.ROOT))
+          .collect(Collectors.joining("_"));
+    }
+
+    private boolean isOurs() {
+      return properties != null || variable != null;
+    }
+
+    private String text(BindContext context) {
+      ConfigurationProperty property = context.getConfigurationProperty();
+      return property == null
+          ? ""
+          : environment.resolvePlaceholders(property.getValue().toString());
+    }
+
+    @Override
+    public @Nullable Object onSuccess(
+        ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
+      if (isOurs() && (result instanceof Duration || result instanceof DataSize)) {
+        String shown = variable == null ? name.toString() : variable;
+        String warning = missingUnit(shown, text(context), result.getClass());
+        if (warning != null) {
+          warnings.add(warning);
+        }
+      }
+      return super.onSuccess(name, target, context, result);
+    }
+
+    @Override
+    public @Nullable Object onFailure(
+        ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+        throws Exception {
+      Double beta =
+          isOurs() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
+              ? BETAS.get(text(context).strip().toLowerCase(Locale.ROOT))
+              : null;
+      return beta == null
+          ? super.onFailure(name, target, context, error)
+          : super.onSuccess(name, target, context, beta);
+    }
+
+    @Override
+    public void onFinish(
+        ConfigurationPropertyName name,
+        Bindable<?> target,
+        BindContext context,
+        @Nullable Object result)
+        throws Exception {
+      super.onFinish(name, target, context, result);
+      if (properties != null && context.getDepth() == 0) {
+        readVariables(NamedSettings.of(properties), context.getSources());
+        properties = null;
+        warnings.forEach(log);
+      }
+    }
+
+    private void readVariables(
+        NamedSettings caches, Iterable<ConfigurationPropertySource> sources) {
+      caches.variables.clear();
+      List<ConfigurationPropertySource> above = new ArrayList<>();
+      for (ConfigurationPropertySource source : sources) {
+        if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource system) {
+          for (String name : new TreeSet<>(List.of(system.getPropertyNames()))) {
+            if (name.startsWith("PADDOCK_")
+                && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, above)
+                && !sought.contains(name.replaceFirst("_\\d+_?$", ""))
+                && !SERVICE_LINK.matcher(name).matches()
+                && !isPlaceholder(name, sources)) {
+              warnings.add(
+                  "The environment variable "
+                      + name
+                      + " has no effect, because it names no property. Check its spelling, as in"
+                      + " PADDOCK_DEFAULTS_MAX_WAIT or PADDOCK_CACHES_<NAME>_MAX_WAIT.");
+            }
+          }
+        }
+        above.add(source);
+      }
+    }
+
+    /** Returns whether the variable names a cache and one of its properties. */
+    private boolean readCacheVariable(
+        String name, String value, NamedSettings caches, List<ConfigurationPropertySource> above) {
+      // Like Spring, this prefers the shortest cache name.
+      for (int end = name.startsWith(CACHES) ? name.indexOf('_', CACHES.length()) : -1;
+          end > 0;
+          end = name.indexOf('_', end + 1)) {
+        String cache = letters(name.substring(CACHES.length(), end));
+        String property = letters(name.substring(end));
+        Handler handler = new Handler(BindHandler.DEFAULT, environment, log);
+        handler.variable = name;
+        try {
+          var alone = Map.of("cache." + property, environment.resolvePlaceholders(value));
+          var bound =
+              new Binder(new MapConfigurationPropertySource(alone))
+                  .bind("cache", Bindable.of(CacheSettings.class), handler);
+          if (!bound.isBound()) {
+            continue;
+          }
+          if (!isOverridden(cache, property, caches, above)) {
+            caches.variables.add(new NamedSettings.Variable(name, cache, bound.get()));
+            warnings.addAll(sought.contains(name) ? Set.of() : handler.warnings);
+          }
+        } catch (BindException e) {
+          warnings.add(name + " has no effect, because its value has the wrong type. Correct it.");
+        }
+        return true;
+      }
+      return false;
+    }
+
+    private static boolean isOverridden(
+        String cache,
+        String property,
+        NamedSettings caches,
+        List<ConfigurationPropertySource> above) {
+      return caches.keySet().stream()
+          .filter(key -> letters(key).equals(cache))
+          .flatMap(key -> Stream.of("." + cache, "[" + key + "]"))
+          .map(key -> ConfigurationPropertyName.adapt("paddock.caches" + key + "." + property, '.'))
+          .anyMatch(
+              name -> above.stream().anyMatch(each -> each.getConfigurationProperty(name) != null));
+    }
+
+    private static boolean isPlaceholder(
+        String name, Iterable<ConfigurationPropertySource> sources) {
+      for (ConfigurationPropertySource source : sources) {
+        if (source.getUnderlyingSource() instanceof EnumerablePropertySource<?> listed
+            && Arrays.stream(listed.getPropertyNames())
+                .anyMatch(each -> String.valueOf(listed.getProperty(each)).contains("${" + name))) {
+          return true;
+        }
+      }
+      return false;
+    }
+  }
+}
