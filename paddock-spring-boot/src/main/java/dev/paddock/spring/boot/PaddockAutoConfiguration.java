@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.PropertyBinding;
 import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
@@ -123,6 +124,12 @@ import org.springframework.util.function.SingletonSupplier;
 public final class PaddockAutoConfiguration {
   /** Made by Spring. */
   public PaddockAutoConfiguration() {}
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static PropertyBinding paddockPropertyBinding(Environment environment) {
+    return new PropertyBinding(environment);
+  }
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)

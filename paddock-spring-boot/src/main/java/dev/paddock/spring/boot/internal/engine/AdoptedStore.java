@@ -78,7 +78,7 @@ public final class AdoptedStore {
     var unused = new KeyDeleter(this, route);
     this.paddock = builder.store(store).build();
     try {
-      Stream.concat(Stream.of(""), properties.getCaches().keySet().stream())
+      CacheOptions.names(properties)
           .forEach(
               name ->
                   new AdoptedOptions(name, properties)
@@ -154,7 +154,7 @@ public final class AdoptedStore {
                 ? engines.computeIfAbsent(each, this::open)
                 : Optional.empty();
     if (opened.size() < MAX_NAMES
-        || properties.getCaches().containsKey(name)
+        || CacheOptions.isConfigured(name, properties)
         || protection.isSwitched(name)) {
       return opened.computeIfAbsent(name, open).orElse(null);
     }

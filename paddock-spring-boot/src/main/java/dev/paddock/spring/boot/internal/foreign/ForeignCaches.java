@@ -91,12 +91,12 @@ public final class ForeignCaches {
 
   /** Returns a property that asks for coordination, or null if none does. */
   public static @Nullable String requestedBy(PaddockProperties properties) {
-    if (Boolean.TRUE.equals(properties.getDefaults().getCoordinate())) {
-      return "paddock.defaults.coordinate";
-    }
-    return properties.getCaches().entrySet().stream()
-        .filter(cache -> Boolean.TRUE.equals(cache.getValue().getCoordinate()))
-        .map(cache -> "paddock.caches." + cache.getKey() + ".coordinate")
+    return CacheOptions.names(properties).stream()
+        .filter(
+            name -> CacheOptions.get(name, properties, CacheSettings::getCoordinate).orElse(false))
+        .map(
+            name ->
+                CacheOptions.source(name, properties, "coordinate", CacheSettings::getCoordinate))
         .findFirst()
         .orElse(null);
   }

@@ -64,7 +64,7 @@ public final class Adoption implements AutoCloseable {
     this.interception = interception;
     this.properties = properties;
     this.opener = opener;
-    this.names = new CacheNames(properties.getCaches().keySet());
+    this.names = new CacheNames(properties);
   }
 
   public Interception interception() {

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import java.util.Collection;
 import java.util.Iterator;
@@ -22,25 +24,27 @@ public final class CacheNames {
   /** Every call teaches its names again, so forgetting one costs nothing. */
   private static final int MAX_NAMES = 10_000;
 
-  private final Set<String> configured;
+  private final PaddockProperties properties;
+  private final boolean anyConfigured;
   private final Map<String, String> declared = new ConcurrentHashMap<>();
   private final Map<Cache, String> decorated = new WeakIdentityMap<>();
 
-  CacheNames(Set<String> configured) {
-    this.configured = configured;
+  CacheNames(PaddockProperties properties) {
+    this.properties = properties;
+    this.anyConfigured = CacheOptions.names(properties).size() > 1;
   }
 
   /** Notes the caches that an annotation's names were resolved to. */
   public void learn(Set<String> names, Collection<? extends Cache> caches) {
-    if (configured.isEmpty() || names.size() != caches.size()) {
+    if (!anyConfigured || names.size() != caches.size()) {
       return;
     }
     Iterator<? extends Cache> resolved = caches.iterator();
     for (String name : names) {
       Cache cache = resolved.next();
-      if (configured.contains(name)) {
+      if (CacheOptions.isConfigured(name, properties)) {
         String actual = nameInRedis(cache);
-        if (!configured.contains(actual) && !declared.containsKey(actual)) {
+        if (!declared.containsKey(actual) && !CacheOptions.isConfigured(actual, properties)) {
           if (declared.size() >= MAX_NAMES) {
             declared.clear();
           }
@@ -52,7 +56,7 @@ public final class CacheNames {
 
   /** Returns the name under which a cache's properties are set. */
   public String configuredName(String name) {
-    return configured.isEmpty() ? name : declared.getOrDefault(name, name);
+    return anyConfigured ? declared.getOrDefault(name, name) : name;
   }
 
   private String nameInRedis(Cache cache) {
