@@ -272,6 +272,26 @@ final class TypedPropertiesIT {
             "paddock.defaults.protection=off");
   }
 
+  @Test
+  void cache_thatAVariableSetsToObserve_isNotCountedAsProtected(CapturedOutput log) {
+    with(
+            runner("paddock.caches.first.protection=off"),
+            Map.of(),
+            "PADDOCK_CACHES_USER_ROLES_PROTECTION=observe")
+        .run(
+            context -> {
+              PaddockSwitch modes = context.getBean(PaddockSwitch.class);
+              assertThat(modes.get("userRoles")).isEqualTo(ProtectionMode.OBSERVE);
+              modes.setAll(ProtectionMode.ON);
+              assertThat(context.getBean(Protection.class).summary().describe())
+                  .containsEntry("unprotectedMethods", Map.of());
+            });
+
+    assertThat(log.getAll())
+        .contains("protects 1 of 2", "role(int): cache user-roles has protection=observe")
+        .doesNotContain("no effect");
+  }
+
   static class Notes {
     @Cacheable(cacheNames = "notes", cacheResolver = "hidden")
     public String note(int id) {

@@ -26,6 +26,7 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   public record Variable(String name, String cache, CacheSettings settings) {}
 
   final transient List<Variable> variables = new CopyOnWriteArrayList<>();
+  transient boolean resolved;
 
   static NamedSettings of(PaddockProperties properties) {
     return (NamedSettings) properties.getCaches();

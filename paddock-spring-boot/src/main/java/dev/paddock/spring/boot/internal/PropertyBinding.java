@@ -186,15 +186,19 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         throws Exception {
       super.onFinish(name, target, context, result);
       if (properties != null && context.getDepth() == 0) {
-        readVariables(NamedSettings.of(properties), context.getSources());
+        NamedSettings caches = NamedSettings.of(properties);
         properties = null;
-        warnings.forEach(log);
+        // A Spring Cloud refresh binds the same bean again.
+        if (!caches.resolved) {
+          caches.resolved = true;
+          readVariables(caches, context.getSources());
+          warnings.forEach(log);
+        }
       }
     }
 
     private void readVariables(
         NamedSettings caches, Iterable<ConfigurationPropertySource> sources) {
-      caches.variables.clear();
       List<ConfigurationPropertySource> above = new ArrayList<>();
       for (ConfigurationPropertySource source : sources) {
         if (source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource system) {

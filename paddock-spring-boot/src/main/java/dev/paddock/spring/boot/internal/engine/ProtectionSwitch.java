@@ -14,6 +14,8 @@ import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.NamedSettings;
+import dev.paddock.spring.boot.internal.PropertyBinding;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -25,7 +27,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.BindException;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
@@ -41,20 +42,32 @@ public final class ProtectionSwitch
       "org.springframework.cloud.context.environment.EnvironmentChangeEvent";
 
   /** The {@code protection} properties. A copy, because a refresh rebinds the properties bean. */
-  private record Configured(ProtectionMode all, Map<String, ProtectionMode> byName) {
+  private record Configured(
+      ProtectionMode all,
+      Map<String, ProtectionMode> byName,
+      Map<String, ProtectionMode> byVariable) {
     static Configured of(PaddockProperties properties) {
       Map<String, ProtectionMode> byName = new HashMap<>();
       for (String name : properties.getCaches().keySet()) {
         CacheOptions.own(name, properties, CacheSettings::getProtection)
             .ifPresent(mode -> byName.put(name, mode));
       }
+      Map<String, ProtectionMode> byVariable = new HashMap<>();
+      for (NamedSettings.Variable variable : NamedSettings.variables(properties)) {
+        byVariable.computeIfAbsent(variable.cache(), name -> variable.settings().getProtection());
+      }
       return new Configured(
           Objects.requireNonNullElse(properties.getDefaults().getProtection(), ProtectionMode.ON),
-          byName);
+          byName,
+          byVariable);
+    }
+
+    @Nullable ProtectionMode own(String cache) {
+      return byName.getOrDefault(cache, byVariable.get(NamedSettings.letters(cache)));
     }
 
     ProtectionMode get(String cache) {
-      return byName.getOrDefault(cache, all);
+      return Objects.requireNonNullElse(own(cache), all);
     }
   }
 
@@ -137,11 +150,10 @@ public final class ProtectionSwitch
 
   private void refresh() {
     Configured before = configured;
-    configured =
-        Configured.of(Binder.get(environment).bindOrCreate("paddock", PaddockProperties.class));
+    configured = Configured.of(PropertyBinding.bind(environment));
     if (configured.all != before.all) {
       allSwitched = null;
-      switched.keySet().retainAll(configured.byName.keySet());
+      switched.keySet().removeIf(name -> configured.own(name) == null);
       report("the caches without a setting of their own", configured.all);
     }
     Set<String> names = new TreeSet<>(before.byName.keySet());

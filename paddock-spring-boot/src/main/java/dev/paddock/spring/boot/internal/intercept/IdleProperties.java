@@ -47,8 +47,7 @@ import org.springframework.util.ObjectUtils;
 final class IdleProperties {
   private static final Log log = Logs.named("PaddockAutoConfiguration");
   private static final String DEFAULTS = "paddock.defaults";
-  private static final Set<String> SWITCHES =
-      Set.of("adopt", "coordinate", "enabled");
+  private static final Set<String> SWITCHES = Set.of("adopt", "coordinate", "enabled");
 
   /** Callers get their hits from a method's first cache, and wait there. */
   private static final Set<String> OF_FIRST_CACHE =

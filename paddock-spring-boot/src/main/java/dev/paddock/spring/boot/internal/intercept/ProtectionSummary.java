@@ -7,9 +7,11 @@ package dev.paddock.spring.boot.internal.intercept;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.writer.Adoption;
 import java.lang.reflect.Method;
@@ -21,12 +23,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +68,7 @@ public final class ProtectionSummary {
 
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final Map<String, Verdict> methods = new ConcurrentSkipListMap<>();
+  private final Map<String, Set<String>> cachesOfMethods = new ConcurrentHashMap<>();
   private final Map<MethodClassKey, Boolean> observed = new ConcurrentHashMap<>();
 
   ProtectionSummary(
@@ -181,6 +186,9 @@ public final class ProtectionSummary {
               verdict.isProtected()
                   ? obstacle(verdict, method, cacheable, operations, aspect)
                   : null;
+          cachesOfMethods
+              .computeIfAbsent(name(method, target), absent -> new ConcurrentSkipListSet<>())
+              .addAll(operation.getCacheNames());
           methods.merge(
               name(method, target), obstacle == null ? verdict : obstacle, Verdict::better);
         }
@@ -304,21 +312,37 @@ public final class ProtectionSummary {
   }
 
   private List<String> protectedMethods() {
-    return methods.entrySet().stream()
-        .filter(entry -> entry.getValue().isProtected())
-        .map(Map.Entry::getKey)
-        .toList();
+    Set<String> unprotected = unprotectedMethods().keySet();
+    return methods.keySet().stream().filter(method -> !unprotected.contains(method)).toList();
   }
 
   private Map<String, String> unprotectedMethods() {
     Map<String, String> reasons = new TreeMap<>();
     methods.forEach(
         (method, verdict) -> {
-          if (!verdict.isProtected()) {
-            reasons.put(method, verdict.reason());
+          String reason = verdict.isProtected() ? switchedOff(method) : verdict.reason();
+          if (reason != null) {
+            reasons.put(method, reason);
           }
         });
     return reasons;
+  }
+
+  /** Returns a reason if the protection of all caches that would protect a method is not on. */
+  private @Nullable String switchedOff(String method) {
+    ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
+    String reason = null;
+    for (String cache : cachesOfMethods.getOrDefault(method, Set.of())) {
+      Verdict verdict = caches.getOrDefault(cache, Verdict.UNKNOWN);
+      if (verdict.isProtected() || verdict.equals(Verdict.UNKNOWN)) {
+        ProtectionMode mode = modes.get(cache);
+        if (mode == ProtectionMode.ON || verdict.equals(Verdict.NATIVE)) {
+          return null;
+        }
+        reason = "cache " + cache + " has protection=" + mode.name().toLowerCase(Locale.ROOT);
+      }
+    }
+    return reason;
   }
 
   private Map<String, String> modes() {
