@@ -30,14 +30,18 @@ final class Advice {
   /** Of the TTL; what is refreshed earlier than that is loaded more often than need be. */
   private static final double GAP_PART_MAX = 0.25;
 
+  /** The hits on one value that make a key of an adopted cache hot, in one process. */
+  private static final double HOT_HITS = 8;
+
   /** A figure with the reason for it. */
   record Figure(String name, double value, String unit, String shown, String formula) {}
 
   private final Workload load;
+  private final Mode mode;
   private final List<String> notes;
 
   Advice(Workload load) {
-    this(load, List.of());
+    this(load, Mode.NATIVE, List.of());
   }
 
   /**
@@ -45,9 +49,14 @@ final class Advice {
    *
    * @param notes what to think of besides, known before
    */
-  Advice(Workload load, List<String> notes) {
+  Advice(Workload load, Mode mode, List<String> notes) {
+    this.mode = mode;
     this.load = load;
     this.notes = List.copyOf(notes);
+  }
+
+  Mode mode() {
+    return mode;
   }
 
   Workload workload() {
@@ -88,14 +97,37 @@ final class Advice {
     return Math.max(DELTA_MIN, Math.min(load.p50(), load.ttl() * DELTA_PART_MAX));
   }
 
+  /** How long before its expiry an adopted cache refreshes a hot key, in seconds. */
+  private double window(double beta) {
+    return Math.min(load.ttl() / 2, beta * Math.max(0.1, 3 * load.p50()));
+  }
+
+  /** The chance that no process has had enough hits on a value when its window opens. */
+  private double cold(double beta) {
+    double hits = load.rate() / load.processes() * (load.ttl() - window(beta));
+    double term = Math.exp(-hits);
+    double fewer = 0;
+    for (int k = 1; k <= HOT_HITS; k++) {
+      fewer += term;
+      term *= hits / k;
+    }
+    return Math.pow(fewer, load.processes());
+  }
+
   /** How many draw a refresh before an expiry, by the formula alone. */
   double draws(double beta) {
+    if (mode != Mode.NATIVE) {
+      return 1 - noticed(beta);
+    }
     // As many as are asked while the first one's load runs, at most.
     return Math.min(loadsUnprotected(), Math.exp(load.p50() / (delta() * beta)));
   }
 
   /** How long before the expiry the first draws a refresh, in seconds on average. */
   double gap(double beta) {
+    if (mode != Mode.NATIVE) {
+      return mode == Mode.ADOPTED ? Math.max(0, window(beta) - 1 / load.rate()) : 0;
+    }
     double scale = delta() * beta;
     double many = load.rate() * scale;
     // The paper's is for many requests within a load; it is exact with the integral that it leaves
@@ -105,6 +137,10 @@ final class Advice {
 
   /** The part of expiries at which no refresh was begun early enough. */
   double noticed(double beta) {
+    if (mode != Mode.NATIVE) {
+      double late = Math.exp(-load.rate() * Math.max(0, window(beta) - load.p50()));
+      return mode == Mode.ADOPTED ? Math.max(cold(beta), late) : 1;
+    }
     double many = load.rate() * delta() * beta;
     return Math.exp(-many * Math.exp(-load.p50() / (delta() * beta)));
   }
@@ -189,6 +225,23 @@ final class Advice {
         load.p50() / 2,
         "s",
         "load p50 / 2: arrivals are spread evenly over the load");
+    if (mode == Mode.ADOPTED) {
+      add(
+          all,
+          "refresh before the expiry, early-refresh = " + b,
+          gap(beta),
+          "s",
+          "W - 1 / rate; W: beta x 3 loads, at least beta x 100 ms and at most half the TTL");
+      add(
+          all,
+          "expiries that callers still see, early-refresh = " + b,
+          100 * noticed(beta),
+          "%",
+          "e^(-rate (W - load)), or the chance that no process has had 8 hits if that is larger");
+    }
+    if (mode != Mode.NATIVE) {
+      return all;
+    }
     add(
         all,
         "wait, Paddock with stale values or early refresh",
@@ -227,28 +280,37 @@ final class Advice {
         "s",
         "min(max(2 x load p99, floor), cap), which Paddock computes itself:"
             + " docs/guides/timeouts-and-fallbacks.md");
-    add(
-        all,
-        "serveStaleFor, at least",
-        staleWindow(),
-        "s",
-        "lease + load p99 + 1 / rate: no caller waits, even if the loading process is killed");
-    if (isBeyondEarlyRefresh()) {
-      all.add(
-          new Figure(
-              "earlyRefresh",
-              0,
-              "",
-              "off",
-              "with any beta up to 10, callers see more than 1 % of expiries"));
-    } else {
-      add(all, "earlyRefresh", beta(), "", betaReason());
+    if (mode == Mode.NATIVE) {
+      add(
+          all,
+          "serveStaleFor, at least",
+          staleWindow(),
+          "s",
+          "lease + load p99 + 1 / rate: no caller waits, even if the loading process is killed");
+    }
+    if (mode != Mode.COORDINATED) {
+      String name = setting("earlyRefresh", "early-refresh");
+      if (isBeyondEarlyRefresh()) {
+        all.add(
+            new Figure(
+                name,
+                0,
+                "",
+                "off",
+                "with any beta up to 10, callers see more than 1 % of expiries"));
+      } else {
+        add(all, name, beta(), "", betaReason());
+      }
     }
     return all;
   }
 
+  private String setting(String option, String property) {
+    return mode == Mode.NATIVE ? option : property;
+  }
+
   private boolean isBeyondEarlyRefresh() {
-    return load.beta() == 0 && noticed(beta()) > NOTICED_MAX;
+    return mode == Mode.COORDINATED || (load.beta() == 0 && noticed(beta()) > NOTICED_MAX);
   }
 
   private String betaReason() {
@@ -256,14 +318,21 @@ final class Advice {
       return "as given";
     }
     return beta() == 1
-        ? "the XFetch paper's optimum; callers see less than 1 % of expiries"
+        ? setting("the XFetch paper's optimum; ", "") + "callers see less than 1 % of expiries"
         : "the smallest value, in steps of 0.5, at which callers see at most 1 % of expiries";
   }
 
   /** What to think of besides. */
   List<String> remarks() {
     List<String> all = new ArrayList<>(notes);
-    if (!isEarlyRefreshWorthIt()) {
+    if (mode == Mode.ADOPTED && !isEarlyRefreshWorthIt()) {
+      all.add(
+          noticed(beta()) > NOTICED_MAX
+              ? "With early-refresh, callers would still see "
+                  + Spans.number(100 * noticed(beta()))
+                  + " % of the expiries. Raise time-to-live, or try early-refresh-at=0.7."
+              : "With early-refresh more than a quarter of the TTL is lost: raise time-to-live.");
+    } else if (mode == Mode.NATIVE && !isEarlyRefreshWorthIt()) {
       all.add(
           noticed(beta()) > NOTICED_MAX
               ? "The key is read too rarely for early refresh: callers would still see "
@@ -272,7 +341,14 @@ final class Advice {
               : "With early refresh more than a quarter of the TTL is lost: prefer serveStaleFor,"
                   + " or earlyRefreshAt(0.8).");
     }
-    if (load.p99() > load.maxWait()) {
+    if (load.p99() > load.maxWait() && mode != Mode.NATIVE) {
+      all.add(
+          "At least 1 % of loads outlast the wait for them ("
+              + Spans.text(load.maxWait())
+              + "). Raise max-load-time, and max-wait if it is set, above "
+              + Spans.text(load.p99())
+              + ".");
+    } else if (load.p99() > load.maxWait()) {
       all.add(
           (load.p50() > load.maxWait()
                   ? "At least half of the loads are"
@@ -286,7 +362,9 @@ final class Advice {
     if (2 * load.p99() > load.cap()) {
       all.add(
           "The lease is at its cap, shorter than two slow loads: these are covered by renewal."
-              + " Raise leaseCap if renewal is off.");
+              + " Raise "
+              + setting("leaseCap", "lease-cap")
+              + " if renewal is off.");
     }
     if (load.p50() >= load.ttl()) {
       all.add("A load takes as long as its value is fresh: raise the TTL.");
@@ -304,6 +382,7 @@ final class Advice {
   /** For JSON: numbers in seconds, by names that stay. */
   Map<String, Object> json() {
     Map<String, Object> given = new LinkedHashMap<>();
+    given.put("mode", mode.text());
     given.put("requestsPerSecond", load.rate());
     given.put("loadP50Seconds", load.p50());
     given.put("loadP99Seconds", load.p99());
@@ -323,7 +402,7 @@ final class Advice {
     expected.put("expiriesMetPart", noticed(beta()));
     Map<String, Object> recommended = new LinkedHashMap<>();
     recommended.put("leaseSeconds", lease());
-    recommended.put("serveStaleForSecondsMin", staleWindow());
+    recommended.put("serveStaleForSecondsMin", mode == Mode.NATIVE ? staleWindow() : 0);
     recommended.put("earlyRefreshBeta", isBeyondEarlyRefresh() ? 0 : beta());
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("given", given);

@@ -34,8 +34,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     description = {
       "Estimates the load that one expiring key causes, with and without Paddock,"
-          + " and recommends a lease duration, stale window and early-refresh beta. Needs"
-          + " no server."
+          + " and recommends the settings that its cache has. Needs no server."
     },
     footer = {
       "",
@@ -92,12 +91,20 @@ public final class AdviseCommand implements Callable<Integer> {
   private int processes;
 
   @Option(
+      names = "--mode",
+      paramLabel = "MODE",
+      converter = Mode.Converter.class,
+      description =
+          "native (Paddock's own cache), adopted (also for cache-aside) or coordinated. Default:"
+              + " what --metrics shows, else native.")
+  private @Nullable Mode mode;
+
+  @Option(
       names = "--max-wait",
       paramLabel = "TIME",
       converter = Spans.class,
-      description = "maxWait of the cache. Default: ${DEFAULT-VALUE}.",
-      defaultValue = "5s")
-  private double maxWait;
+      description = "maxWait of the cache. Default: 5s if native, else 30s.")
+  private @Nullable Double maxWait;
 
   @Option(
       names = "--beta",
@@ -175,6 +182,7 @@ public final class AdviseCommand implements Callable<Integer> {
     double metered = NOT_KNOWN;
     double p50Seen = NOT_KNOWN;
     double p99Seen = NOT_KNOWN;
+    Mode kind = Mode.NATIVE;
     List<String> notes = new ArrayList<>();
     if (metrics != null) {
       PrometheusText scrape;
@@ -197,6 +205,7 @@ public final class AdviseCommand implements Callable<Integer> {
         throw wrong("--metrics: " + metrics + ": " + e.getMessage());
       }
 
+      kind = scrape.mode(name);
       p50Seen = scrape.loadQuantile(name, 0.5);
       p99Seen = scrape.loadQuantile(name, 0.99);
       if (p99 == null && scrape.isBeyondBuckets(name, 0.99)) {
@@ -216,6 +225,7 @@ public final class AdviseCommand implements Callable<Integer> {
     }
     double loadP50 = given("--load-p50", p50, p50Seen);
     double loadP99 = p99 != null ? p99 : Math.max(loadP50, Double.isNaN(p99Seen) ? 0 : p99Seen);
+    kind = mode != null ? mode : kind;
     Advice advice;
     try {
       advice =
@@ -226,10 +236,11 @@ public final class AdviseCommand implements Callable<Integer> {
                   loadP99,
                   ttl,
                   processes,
-                  maxWait,
+                  maxWait != null ? maxWait : kind == Mode.NATIVE ? 5 : 30,
                   beta,
                   floor,
                   cap),
+              kind,
               notes);
     } catch (IllegalArgumentException e) {
       throw wrong(String.valueOf(e.getMessage()));
@@ -311,7 +322,7 @@ public final class AdviseCommand implements Callable<Integer> {
     out.println("Estimates");
     advice.expected().forEach(figure -> print(out, figure));
     out.println();
-    out.println("Recommended settings");
+    out.println("Recommended settings for --mode " + advice.mode().text());
     advice.recommended().forEach(figure -> print(out, figure));
     for (String remark : advice.remarks()) {
       out.println();

@@ -81,6 +81,15 @@ final class PrometheusText {
     return all;
   }
 
+  /** Only Paddock's own caches have a counter of stale reads. */
+  Mode mode(String cache) {
+    return samples.stream()
+            .filter(s -> s.name().equals(READS) && cache.equals(s.labels().get("cache")))
+            .anyMatch(s -> "stale".equals(s.labels().get("result")))
+        ? Mode.NATIVE
+        : Mode.ADOPTED;
+  }
+
   double reads(String cache) {
     return samples.stream()
         .filter(s -> s.name().equals(READS) && cache.equals(s.labels().get("cache")))

@@ -60,6 +60,47 @@ final class AdviseCommandTest {
         .containsPattern("serveStaleFor, at least +6\\.01 s\\R");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"100 --load-p50=1s", "0.01 --load-p50=1s", "50 --load-p50=200s"})
+  void cacheThatIsNotNative_isAdvisedNoSettingThatItLacks(String workload) {
+    assertThat(execute(("--mode=coordinated --requests-per-second=" + workload).split(" ", -1)))
+        .isZero();
+    assertThat(out.toString()).doesNotContainIgnoringCase("refresh");
+
+    assertThat(execute(("--mode=adopted --requests-per-second=" + workload).split(" ", -1)))
+        .isZero();
+    assertThat(out.toString())
+        .contains("early-refresh")
+        .doesNotContain("serveStaleFor", "erve stale", "otherwise(", "earlyRefresh", "XFetch");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100,1m,1.0", "1,10m,2.0", "1,10s,0.0"})
+  void adoptedCache_isAdvisedByItsRefreshWindow(String rate, String ttl, String beta) {
+    assertThat(
+            execute(
+                "--mode=adopted",
+                "--requests-per-second=" + rate,
+                "--load-p50=1s",
+                "--ttl=" + ttl,
+                "--json"))
+        .isZero();
+    // A request must come in the last 3 x beta - 1 seconds: e^-2 is 14 %, and e^-5 is 0.7 %.
+    assertThat(out.toString())
+        .contains("\"earlyRefreshBeta\":" + beta, "\"serveStaleForSecondsMin\":0.0");
+  }
+
+  @Test
+  void scrape_givesTheMode() throws IOException {
+    Path file = Files.writeString(folder.resolve("scrape"), SCRAPE);
+    assertThat(execute("--metrics=" + file, "--cache=posts")).isZero();
+    assertThat(out.toString()).contains("--mode adopted").doesNotContain("serveStaleFor");
+
+    Files.writeString(file, SCRAPE + "paddock_read_total{cache=\"posts\",result=\"stale\"} 0.0\n");
+    assertThat(execute("--metrics=" + file, "--cache=posts")).isZero();
+    assertThat(out.toString()).contains("--mode native", "serveStaleFor");
+  }
+
   @Test
   void scrape_givesRateAndLoadTimes() throws IOException {
     Path file = Files.writeString(folder.resolve("scrape"), SCRAPE);
@@ -80,6 +121,7 @@ final class AdviseCommandTest {
       delimiter = '|',
       value = {
         "--load-p50=1s|pass --requests-per-second, or give a scrape",
+        "--mode=spring|must be native, adopted or coordinated",
         "--requests-per-second=5|pass --load-p50, or give a scrape",
         "--requests-per-second=0 --load-p50=1s|--requests-per-second must be greater than 0, is 0",
         "--requests-per-second=5 --load-p50=2|such as 200ms, 1.5s, 10m, 1h or 7d, is \"2\"",
