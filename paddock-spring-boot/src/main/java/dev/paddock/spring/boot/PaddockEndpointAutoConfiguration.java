@@ -10,32 +10,25 @@ import dev.paddock.LeaseLock;
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
+import dev.paddock.spring.boot.internal.actuator.ReportListeners;
 import java.util.List;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 
-/**
- * The actuator endpoint {@code paddock}, where it is exposed. That of hot keys is a listener, and
- * only with a listener there are events at all, so it is made only then.
- */
+/** The actuator endpoint {@code paddock}, if it is exposed, with the listeners that feed it. */
 @AutoConfiguration(after = PaddockAutoConfiguration.class)
 @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
 @ConditionalOnBean(Paddock.class)
 @ConditionalOnAvailableEndpoint(endpoint = PaddockEndpoint.class)
+@Import(ReportListeners.class)
 public final class PaddockEndpointAutoConfiguration {
   /** Made by Spring. */
   public PaddockEndpointAutoConfiguration() {}
-
-  @Bean
-  @ConditionalOnMissingBean
-  HotKeys paddockHotKeys() {
-    return HotKeys.create();
-  }
 
   @Bean
   PaddockEndpoint paddockEndpoint(HotKeys hotKeys, ConfigurableListableBeanFactory beans) {

@@ -100,10 +100,16 @@ final class ActuatorIT {
   }
 
   private static Answer ask(ConfigurableApplicationContext of, String method, String path) {
+    return ask(of, method, path, "");
+  }
+
+  private static Answer ask(
+      ConfigurableApplicationContext of, String method, String path, String json) {
     String port = of.getEnvironment().getProperty("local.server.port");
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/actuator" + path))
-            .method(method, HttpRequest.BodyPublishers.noBody())
+            .header("Content-Type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(json))
             .timeout(LONG)
             .build();
     try {
@@ -290,6 +296,17 @@ final class ActuatorIT {
 
     assertThat(ask("DELETE", "/paddock/routes?all=true").status()).isEqualTo(204);
     assertThat(routes.getIfPresent("y")).isNull();
+  }
+
+  @Test
+  void switch_thatNoPropertyAllows_isRefused() {
+    for (String path : List.of("/paddock", "/paddock/posts")) {
+      Answer refused = ask(requireNonNull(context), "POST", path, "{\"protection\": \"off\"}");
+
+      assertThat(refused.status()).isEqualTo(403);
+      assertThat(refused.body()).contains("paddock.allow-endpoint-switch");
+    }
+    assertThat(bean(PaddockSwitch.class).get("posts")).isEqualTo(ProtectionMode.ON);
   }
 
   @Test

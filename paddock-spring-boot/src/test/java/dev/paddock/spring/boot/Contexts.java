@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot;
 
+import dev.paddock.spring.boot.internal.actuator.ReportLogAutoConfiguration;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -38,7 +39,9 @@ final class Contexts {
   static Class<?>[] autoConfigurations() {
     return AutoConfigurations.getClasses(
         AutoConfigurations.of(
-            Stream.concat(present(BOOT), Stream.of(PaddockAutoConfiguration.class))
+            Stream.concat(
+                    present(BOOT),
+                    Stream.of(PaddockAutoConfiguration.class, ReportLogAutoConfiguration.class))
                 .toArray(Class<?>[]::new)));
   }
 

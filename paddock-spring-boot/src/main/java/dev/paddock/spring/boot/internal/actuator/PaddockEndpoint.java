@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;
 import dev.paddock.CacheConfiguration;
@@ -12,17 +13,19 @@ import dev.paddock.CacheProblem;
 import dev.paddock.HotKeys;
 import dev.paddock.Lease;
 import dev.paddock.LoadLimitState;
-import dev.paddock.Paddock;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockSwitch;
+import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.CacheOptions;
-import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -31,17 +34,19 @@ import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
+import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 import org.springframework.lang.Nullable;
 
 /**
- * The actuator endpoint {@code paddock}: what the caches of this process are set to and are doing,
- * and invalidation by hand.
+ * The actuator endpoint {@code paddock}: the settings and the report of this process's caches, the
+ * protection switch, and invalidation by hand.
  *
  * <pre>
  * GET    /actuator/paddock                  all caches
  * GET    /actuator/paddock/{cache}          one of them
+ * POST   /actuator/paddock[/{cache}]        switch, with {"protection": "on|observe|off"}
  * DELETE /actuator/paddock/{cache}?key=42   one key, as the endpoint and Redis show it
  * DELETE /actuator/paddock/{cache}?tag=eu   all values with a tag
  * DELETE /actuator/paddock/{cache}?all=true the whole cache
@@ -56,8 +61,7 @@ import org.springframework.lang.Nullable;
     "deprecation") // Spring Boot 3.5 knows no other annotation of optional parameters.
 public final class PaddockEndpoint {
   private static final int HOT_KEYS = 10;
-
-  private record Known(Paddock paddock, Cache<?, ?> cache, boolean adopted) {}
+  private static final int FORBIDDEN = 403;
 
   private final ConfigurableListableBeanFactory beans;
   private final HotKeys hotKeys;
@@ -110,8 +114,63 @@ public final class PaddockEndpoint {
   /** Describes one cache; null, which is answered with 404, if there is none of that name. */
   @ReadOperation
   public @Nullable Map<String, Object> one(@Selector String cache) {
-    Known found = caches().get(cache);
+    CacheReport found = caches().get(cache);
     return found == null ? null : describe(found);
+  }
+
+  /** Switches the protection of all caches in this process. */
+  @WriteOperation
+  public WebEndpointResponse<Map<String, Object>> switchAll(String protection) {
+    if (!beans.getBean(PaddockProperties.class).isAllowEndpointSwitch()) {
+      return forbidden();
+    }
+    beans.getBean(PaddockSwitch.class).setAll(mode(protection));
+    return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
+  }
+
+  /** Switches one cache. An unknown name gets 404, so that a typo does not look like a switch. */
+  @WriteOperation
+  public WebEndpointResponse<Map<String, Object>> switchOne(
+      @Selector String cache, String protection) {
+    if (!beans.getBean(PaddockProperties.class).isAllowEndpointSwitch()) {
+      return forbidden();
+    }
+    ProtectionMode mode = mode(protection);
+    CacheReport known = caches().get(CacheOptions.engineName(cache));
+    if (known != null && known.adoptedName() == null) {
+      throw new InvalidEndpointRequestException(
+          "the cache is one of Paddock's own", "Paddock's own caches are always protected");
+    }
+    if (known == null && !isDeclared(cache)) {
+      return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
+    }
+    beans
+        .getBean(PaddockSwitch.class)
+        .set(known == null ? cache : requireNonNull(known.adoptedName()), mode);
+    return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
+  }
+
+  /** Whether an annotation or a property names a cache that has not been used yet. */
+  private boolean isDeclared(String cache) {
+    return beans.getBean(PaddockProperties.class).getCaches().containsKey(cache)
+        || (beans.getBean(Protection.class).summary().describe().get("caches")
+                instanceof Map<?, ?> annotated
+            && annotated.containsKey(cache));
+  }
+
+  private static WebEndpointResponse<Map<String, Object>> forbidden() {
+    return new WebEndpointResponse<>(
+        Map.of("error", "set paddock.allow-endpoint-switch=true to switch protection here"),
+        FORBIDDEN);
+  }
+
+  private static ProtectionMode mode(String protection) {
+    try {
+      return ProtectionMode.valueOf(protection.toUpperCase(Locale.ROOT));
+    } catch (IllegalArgumentException e) {
+      throw new InvalidEndpointRequestException(
+          "unknown protection", "protection must be on, observe or off", e);
+    }
   }
 
   /** Invalidates one key, the values with one tag, or all. */
@@ -123,16 +182,16 @@ public final class PaddockEndpoint {
       throw new InvalidEndpointRequestException(
           "say what to invalidate", "give one of key=..., tag=... and all=true");
     }
-    Known known = caches().get(cache);
+    CacheReport known = caches().get(cache);
     if (known == null) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
-    if (known.adopted) {
+    if (known.adoptedName() != null) {
       throw new InvalidEndpointRequestException(
           "the cache is adopted",
           "evict through its cache manager, or DELETE /actuator/caches/{cache}");
     }
-    Cache<?, ?> found = known.cache;
+    Cache<?, ?> found = known.engine();
     try {
       if (key != null) {
         invalidate(found, key);
@@ -159,23 +218,8 @@ public final class PaddockEndpoint {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));
   }
 
-  private Map<String, Known> caches() {
-    Map<String, Known> all = new LinkedHashMap<>();
-    for (Paddock paddock : Beans.existing(beans, Paddock.class)) {
-      paddock
-          .caches()
-          .forEach(cache -> all.putIfAbsent(cache.name(), new Known(paddock, cache, false)));
-    }
-    Protection.adoptedStores(beans)
-        .forEach(
-            store ->
-                store
-                    .caches()
-                    .forEach(
-                        cache ->
-                            all.putIfAbsent(
-                                cache.name(), new Known(store.paddock(), cache.engine(), true))));
-    return all;
+  private Map<String, CacheReport> caches() {
+    return Reports.of(beans, hotKeys);
   }
 
   private static Map<String, Object> describe(LoadLimitState limit) {
@@ -194,9 +238,9 @@ public final class PaddockEndpoint {
         limit.coordinated());
   }
 
-  private Map<String, Object> describe(Known known) {
-    Cache<?, ?> cache = known.cache;
-    PaddockState state = known.paddock.state(cache.name());
+  private Map<String, Object> describe(CacheReport known) {
+    Cache<?, ?> cache = known.engine();
+    PaddockState state = known.paddock().state(cache.name());
     Map<String, Object> now = new LinkedHashMap<>();
     now.put("flights", state.flights());
     now.put("queuedInvalidations", cache.queuedInvalidations());
@@ -209,12 +253,10 @@ public final class PaddockEndpoint {
     hot.put("mostContended", top(cache, hotKeys::mostContended));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("enabled", cache.isEnabled());
-    all.put("mode", known.adopted ? "adopted" : "native");
-    Map<String, Object> settings = CacheOptions.inForce(cache.configuration());
-    if (known.adopted) {
-      settings.keySet().retainAll(AdoptedOptions.NAMES);
-    }
-    all.put("settings", settings);
+    all.put("mode", known.adoptedName() == null ? "native" : "adopted");
+    all.put("protection", known.protectionName());
+    all.put("report", known.describe());
+    all.put("settings", known.settings());
     all.put("now", now);
     all.put(
         "problems",

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-/** The health indicator and the actuator endpoint. */
+/** The health indicator, the actuator endpoint, and the report that it shares with the log. */
 @NullMarked
 package dev.paddock.spring.boot.internal.actuator;
 

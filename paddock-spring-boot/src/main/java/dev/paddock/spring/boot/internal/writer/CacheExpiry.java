@@ -9,7 +9,9 @@ import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.data.redis.cache.RedisCache;
@@ -89,7 +91,7 @@ public final class CacheExpiry {
     if (idles(configuration)) {
       return "the cache has time-to-idle, so a value that is read does not expire";
     }
-    return options.timeToLive() == null && hasNoTtl(configuration)
+    return options.timeToLive() == null && Duration.ZERO.equals(fixedTtl(configuration))
         ? "the cache has no TTL; set time-to-live"
         : null;
   }
@@ -109,17 +111,43 @@ public final class CacheExpiry {
                     : null);
   }
 
+  /**
+   * How the application lets a cache's values expire.
+   *
+   * @param timeToLive zero if they never do; null if a function decides, or managers disagree
+   * @param mayRefresh whether early refresh would work, given a TTL
+   */
+  public record Known(@Nullable Duration timeToLive, boolean mayRefresh) {}
+
+  /** Describes the Redis caches that the managers have created, by name. */
+  public static Map<String, Known> known(List<?> managers) {
+    Map<String, Known> all = new HashMap<>();
+    managers.stream()
+        .flatMap(manager -> new CacheGraph(manager).all(RedisCache.class))
+        .forEach(
+            cache -> {
+              RedisCacheConfiguration config = cache.getCacheConfiguration();
+              all.merge(
+                  cache.getName(),
+                  new Known(
+                      fixedTtl(config),
+                      !idles(config) && AdoptedWriter.isDirect(cache.getNativeCache())),
+                  (one, other) -> one.equals(other) ? one : new Known(null, false));
+            });
+    return all;
+  }
+
   /** The application's own TTL function is never called with a made-up key. */
-  private static boolean hasNoTtl(RedisCacheConfiguration configuration) {
+  private static @Nullable Duration fixedTtl(RedisCacheConfiguration configuration) {
     if (TTL_FUNCTION != null
         && !configuration
             .getTtlFunction()
             .getClass()
             .getPackageName()
             .equals(RedisCacheWriter.class.getPackageName())) {
-      return false;
+      return null;
     }
     Duration ttl = of(configuration, "", null);
-    return ttl == null || ttl.isZero() || ttl.isNegative();
+    return ttl == null || ttl.isNegative() ? Duration.ZERO : ttl;
   }
 }

@@ -1,0 +1,95 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.PaddockListener;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Counts the events of protected caches for the report, which must work without Micrometer. */
+final class CacheCounts implements PaddockListener {
+  private final Map<String, Tally> caches = new ConcurrentHashMap<>();
+  private final long startNanos = System.nanoTime();
+
+  @Override
+  public void onEvent(CacheEvent event) {
+    tally(event.cache()).count(event);
+  }
+
+  Duration period() {
+    return Duration.ofNanos(System.nanoTime() - startNanos);
+  }
+
+  Figures of(String cache) {
+    return tally(cache).figures();
+  }
+
+  private Tally tally(String cache) {
+    Tally known = caches.get(cache);
+    return known != null ? known : caches.computeIfAbsent(cache, first -> new Tally());
+  }
+
+  private static final class Tally {
+    private final LongAdder hits = new LongAdder();
+    private final LongAdder misses = new LongAdder();
+    private final LongAdder loads = new LongAdder();
+    private final LongAdder loadNanos = new LongAdder();
+    private final LongAdder avoided = new LongAdder();
+    private final LongAdder waits = new LongAdder();
+    private final LongAdder usefulWaits = new LongAdder();
+    private final LongAdder waitNanos = new LongAdder();
+    private final LongAdder refreshes = new LongAdder();
+    private final AtomicInteger running = new AtomicInteger();
+    private final AtomicInteger peak = new AtomicInteger();
+
+    void count(CacheEvent event) {
+      if (event instanceof CacheEvent.Hit
+          || event instanceof CacheEvent.NearHit
+          || event instanceof CacheEvent.OutageServed
+          || (event instanceof CacheEvent.StaleServed stale && !stale.afterMiss())) {
+        hits.increment();
+      } else if (event instanceof CacheEvent.Miss) {
+        misses.increment();
+      } else if (event instanceof CacheEvent.LoadStarted) {
+        peak.accumulateAndGet(running.incrementAndGet(), Math::max);
+      } else if (event instanceof CacheEvent.LoadEnded ended) {
+        running.decrementAndGet();
+        if (ended.end() != CacheEvent.LoadEnd.AVOIDED) {
+          loads.increment();
+          loadNanos.add(ended.duration().toNanos());
+        }
+      } else if (event instanceof CacheEvent.LoadAvoided shared) {
+        avoided.increment();
+        usefulWaits.add(shared.waited() ? 1 : 0);
+      } else if (event instanceof CacheEvent.WaitEnded wait) {
+        waits.increment();
+        waitNanos.add(wait.duration().toNanos());
+      } else if (event instanceof CacheEvent.Refreshed) {
+        refreshes.increment();
+      }
+    }
+
+    Figures figures() {
+      long found = hits.sum();
+      long waited = waits.sum();
+      return new Figures(
+          found + misses.sum(),
+          found,
+          loads.sum(),
+          loadNanos.sum(),
+          avoided.sum(),
+          0,
+          waited,
+          Math.max(0, waited - usefulWaits.sum()),
+          waitNanos.sum(),
+          refreshes.sum(),
+          peak.get());
+    }
+  }
+}

@@ -1,0 +1,70 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.internal.claim.Observation;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * What one cache has done in this process, while it was protected or observed.
+ *
+ * @param avoided misses that another caller's load answered
+ * @param avoidable observed loads that protection would have avoided
+ * @param vainWaits waits that did not end with another caller's value
+ */
+record Figures(
+    long calls,
+    long hits,
+    long loads,
+    long loadNanos,
+    long avoided,
+    long avoidable,
+    long waits,
+    long vainWaits,
+    long waitNanos,
+    long refreshes,
+    int peakLoads) {
+
+  Figures plus(Observation.Counts observed) {
+    return new Figures(
+        calls + observed.reads(),
+        hits + observed.hits(),
+        loads + observed.loads(),
+        loadNanos + observed.loadNanos(),
+        avoided,
+        avoidable + observed.avoidableLoads(),
+        waits,
+        vainWaits,
+        waitNanos,
+        refreshes,
+        Math.max(peakLoads, observed.peakLoads()));
+  }
+
+  Duration meanLoadTime() {
+    return Duration.ofNanos(loadNanos / Math.max(1, loads)).truncatedTo(ChronoUnit.MILLIS);
+  }
+
+  /** The names are JSON fields of the endpoint. */
+  Map<String, Object> describe() {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("calls", calls);
+    if (calls > 0) {
+      all.put("hitRatio", Math.round(10_000.0 * hits / calls) / 10_000.0);
+    }
+    all.put("loads", loads);
+    all.put("loadsAvoided", avoided);
+    all.put("loadsAvoidable", avoidable);
+    all.put("waits", waits);
+    all.put("waitsInVain", vainWaits);
+    all.put("waitTime", Duration.ofNanos(waitNanos).truncatedTo(ChronoUnit.MILLIS).toString());
+    all.put("refreshes", refreshes);
+    all.put("peakLoads", peakLoads);
+    all.put("meanLoadTime", meanLoadTime().toString());
+    return all;
+  }
+}

@@ -1,0 +1,119 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.Logs;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+
+/** Logs the report as a table, every {@code paddock.report-interval}. */
+final class ReportLog implements SmartInitializingSingleton, DisposableBean {
+  private static final Log log = Logs.named("Report");
+  private static final List<String> COLUMNS =
+      List.of(
+          "cache",
+          "protection",
+          "calls",
+          "hitRatio",
+          "loads",
+          "loadsAvoided",
+          "loadsAvoidable",
+          "waits",
+          "waitsInVain",
+          "waitTime",
+          "refreshes",
+          "peakLoads",
+          "meanLoadTime",
+          "time-to-live");
+
+  private final Supplier<Map<String, CacheReport>> reports;
+  private final @Nullable Duration interval;
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          task -> {
+            Thread thread = new Thread(null, task, "paddock-report", 0, false);
+            thread.setDaemon(true);
+            return thread;
+          });
+
+  ReportLog(Supplier<Map<String, CacheReport>> reports, @Nullable Duration interval) {
+    this.reports = reports;
+    this.interval = interval;
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    CacheOptions.set("report-interval", interval, this::schedule);
+  }
+
+  private void schedule(Duration every) {
+    long millis = TimeUnit.MILLISECONDS.convert(every);
+    if (millis < 1_000) {
+      throw new IllegalArgumentException("it must be at least 1s; give a unit, as in 5m");
+    }
+    var unused = timer.scheduleWithFixedDelay(this::write, millis, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private void write() {
+    try {
+      Map<String, CacheReport> all = reports.get();
+      if (!all.isEmpty()) {
+        log.info("Caches of this instance since its start:" + table(new TreeMap<>(all)));
+      }
+    } catch (RuntimeException e) {
+      // An exception would end the schedule.
+      log.warn("The report could not be made", e);
+    }
+  }
+
+  private static String table(Map<String, CacheReport> reports) {
+    List<List<String>> rows = new ArrayList<>(List.of(COLUMNS));
+    StringBuilder advice = new StringBuilder();
+    reports.forEach(
+        (name, report) -> {
+          Map<String, Object> cells = new LinkedHashMap<>(report.settings());
+          cells.putAll(report.figures().describe());
+          cells.put("cache", name);
+          cells.put("protection", report.protectionName());
+          rows.add(
+              COLUMNS.stream().map(column -> cells.getOrDefault(column, "-").toString()).toList());
+          if (report.advice() != null) {
+            advice.append("\n# " + report.advice().reason() + "\n" + report.advice().property());
+          }
+        });
+    int[] widths = new int[COLUMNS.size()];
+    for (List<String> row : rows) {
+      for (int i = 0; i < widths.length; i++) {
+        widths[i] = Math.max(widths[i], row.get(i).length());
+      }
+    }
+    StringBuilder text = new StringBuilder();
+    for (List<String> row : rows) {
+      text.append(String.format("\n%-" + widths[0] + "s", row.get(0)));
+      for (int i = 1; i < widths.length; i++) {
+        text.append(" ".repeat(2 + widths[i] - row.get(i).length())).append(row.get(i));
+      }
+    }
+    return text.append(advice).toString();
+  }
+
+  @Override
+  public void destroy() {
+    timer.shutdownNow();
+  }
+}

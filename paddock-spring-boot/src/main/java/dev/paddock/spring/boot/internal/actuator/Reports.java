@@ -1,0 +1,157 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheConfiguration;
+import dev.paddock.HotKeys;
+import dev.paddock.Paddock;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.PaddockSwitch;
+import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.writer.CacheExpiry;
+import dev.paddock.spring.boot.internal.writer.CacheGraph;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cache.CacheManager;
+
+/** Gathers the report of all caches that are in use. Creates no bean and sends no command. */
+final class Reports {
+  private final ConfigurableListableBeanFactory beans;
+  private final CacheCounts counts;
+  private final boolean processLimited;
+  private final List<CacheManager> managers;
+  private final Map<String, List<HotKeys.HotKey>> hotKeys;
+
+  private Reports(ConfigurableListableBeanFactory beans, HotKeys hotKeys) {
+    this.beans = beans;
+    this.counts =
+        Beans.existing(beans, CacheCounts.class).stream().findAny().orElseGet(CacheCounts::new);
+    this.processLimited = beans.getBean(PaddockProperties.class).getMaxConcurrentLoads() != null;
+    this.managers = Beans.existing(beans, CacheManager.class);
+    this.hotKeys =
+        hotKeys.mostWaitedFor(Integer.MAX_VALUE).stream()
+            .collect(Collectors.groupingBy(HotKeys.HotKey::cache));
+  }
+
+  /** Returns the reports by the caches' names in the engine. */
+  static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans, HotKeys hotKeys) {
+    return new Reports(beans, hotKeys).all();
+  }
+
+  private Map<String, CacheReport> all() {
+    Map<String, String> managed = new HashMap<>();
+    managers.stream()
+        .filter(manager -> new CacheGraph(manager).all(NativeCaching.class).findAny().isPresent())
+        .flatMap(manager -> manager.getCacheNames().stream())
+        .forEach(name -> managed.put(CacheOptions.engineName(name), name));
+    Map<String, CacheReport> all = new LinkedHashMap<>();
+    for (Paddock paddock : Beans.existing(beans, Paddock.class)) {
+      for (Cache<?, ?> cache : paddock.caches()) {
+        all.putIfAbsent(cache.name(), own(paddock, cache, managed.get(cache.name())));
+      }
+    }
+    Map<String, CacheExpiry.Known> expiries = CacheExpiry.known(managers);
+    Protection.adoptedStores(beans)
+        .forEach(
+            store ->
+                store
+                    .caches()
+                    .forEach(
+                        cache ->
+                            all.compute(
+                                cache.engine().name(),
+                                (name, same) ->
+                                    same != null && same.adoptedName() == null
+                                        ? same
+                                        : adopted(
+                                            store.paddock(),
+                                            cache,
+                                            expiries.get(cache.name()),
+                                            same))));
+    return all;
+  }
+
+  /** Properties do not apply to a cache that was built in code, which has no {@code name}. */
+  private CacheReport own(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
+    CacheConfiguration<?, ?> config = cache.configuration();
+    Figures figures = counts.of(cache.name());
+    Advice advice =
+        name == null
+            ? null
+            : Advice.of(
+                subject(name, false, cache, ProtectionMode.ON, config.timeToLive(), true), figures);
+    return new CacheReport(
+        paddock, cache, null, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
+  }
+
+  /** A name has an engine for each connection factory. They share counts, but not observations. */
+  private CacheReport adopted(
+      Paddock paddock,
+      AdoptedCache cache,
+      CacheExpiry.@Nullable Known expiry,
+      @Nullable CacheReport same) {
+    Figures figures =
+        (same == null ? counts.of(cache.engine().name()) : same.figures())
+            .plus(cache.coordinator().observation().counts());
+    Map<String, Object> settings = cache.options().inForce(cache.engine().configuration());
+    Duration ttl = cache.options().timeToLive();
+    if (ttl == null && expiry != null && expiry.timeToLive() != null) {
+      ttl = expiry.timeToLive();
+      settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
+    }
+    ProtectionMode mode = beans.getBean(PaddockSwitch.class).get(cache.name());
+    // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
+    Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
+    Advice.Subject subject =
+        subject(
+            cache.name(),
+            true,
+            cache.engine(),
+            mode,
+            changeable,
+            expiry != null && expiry.mayRefresh());
+    return new CacheReport(
+        paddock,
+        cache.engine(),
+        cache.name(),
+        mode,
+        settings,
+        figures,
+        Advice.of(subject, figures));
+  }
+
+  private Advice.Subject subject(
+      String name,
+      boolean adopted,
+      Cache<?, ?> engine,
+      ProtectionMode mode,
+      @Nullable Duration timeToLive,
+      boolean mayRefresh) {
+    CacheConfiguration<?, ?> config = engine.configuration();
+    return new Advice.Subject(
+        name,
+        adopted,
+        mode,
+        timeToLive,
+        mayRefresh && config.earlyRefresh() == 0 && config.earlyRefreshAt() >= 1,
+        processLimited
+            || config.loadLimit() != null
+            || config.maxConcurrentLoads() < Integer.MAX_VALUE,
+        hotKeys.getOrDefault(engine.name(), List.of()),
+        counts.period());
+  }
+}
