@@ -36,13 +36,14 @@ final class Comparison {
   Measurement run(Variant variant, List<String> names)
       throws IOException, InterruptedException, SQLException {
     try {
-      return measure(variant, fleet.start(names, variant, false));
+      return measure(variant, fleet.start(names, variant, false), () -> {});
     } finally {
       fleet.endInstances();
     }
   }
 
-  private Measurement measure(Variant variant, List<Fleet.Instance> instances)
+  /** Sends the load to running instances, and calls {@code started} after the warm-up. */
+  Measurement measure(Variant variant, List<Fleet.Instance> instances, Runnable started)
       throws IOException, InterruptedException, SQLException {
     List<String> words =
         new ArrayList<>(
@@ -66,6 +67,7 @@ final class Comparison {
         throw new IOException("the warm-up failed");
       }
       fleet.execute("SELECT pg_stat_statements_reset()");
+      started.run();
       List<Measurement.Cached> cached = new ArrayList<>();
       observe().ifPresent(cached::add);
       load.getOutputStream().close();

@@ -55,15 +55,20 @@ final class Example implements Callable<Integer> {
   private boolean compare;
 
   @Option(
+      names = "--rollout",
+      description = "observe, read the report, protect, and check its prediction")
+  private boolean rollout;
+
+  @Option(
       names = "--rate",
       defaultValue = "20",
-      description = "with --compare: requests a second (${DEFAULT-VALUE})")
+      description = "with --compare or --rollout: requests a second (${DEFAULT-VALUE})")
   private int rate;
 
   @Option(
       names = "--seconds",
       defaultValue = "60",
-      description = "with --compare: how long each is measured (${DEFAULT-VALUE})")
+      description = "with --compare or --rollout: how long each is measured (${DEFAULT-VALUE})")
   private int seconds;
 
   @Option(
@@ -93,8 +98,14 @@ final class Example implements Callable<Integer> {
     if (publish && !compare) {
       throw wrong("--publish requires --compare");
     }
+    if (rollout && compare) {
+      throw wrong("choose either --rollout or --compare");
+    }
     List<String> names =
         IntStream.range(0, instances).mapToObj(i -> Character.toString('a' + i)).toList();
+    if (rollout) {
+      return rollOut(names) ? 0 : 1;
+    }
     if (compare) {
       compare(names);
     } else {
@@ -110,6 +121,33 @@ final class Example implements Callable<Integer> {
       front.open(fleet.start(names, Variant.EARLY_REFRESH, false));
       System.out.println("The page: http://127.0.0.1:" + port + "/ (Ctrl-C ends all of it)");
       new CountDownLatch(1).await();
+    }
+  }
+
+  private boolean rollOut(List<String> names)
+      throws IOException, InterruptedException, SQLException {
+    try (Fleet fleet = start()) {
+      List<Fleet.Instance> running =
+          fleet.start(names, Variant.DEPENDENCY, false, Rollout.SWITCHABLE);
+      Comparison load = new Comparison(fleet, rate, seconds);
+      System.out.printf(
+          Locale.ROOT, "Sending %d requests per second for %d s, twice.%n%n", rate, seconds);
+      Rollout.Result result =
+          new Rollout(running)
+              .run(started -> load.measure(Variant.DEPENDENCY, running, started).queries());
+      System.out.printf(
+          Locale.ROOT,
+          "1. Observe: %d queries.%n2. Report:  %d of %d loads were avoidable, which predicts %d. Advice: %s%n"
+              + "3. Protect: %d queries, and %d loads avoided.%n%n%s%n",
+          result.observed().queries(),
+          result.observed().avoidable(),
+          result.observed().loads(),
+          result.predicted(),
+          result.advice().isEmpty() ? "none" : String.join(", ", result.advice()),
+          result.protectedStep().queries(),
+          result.protectedStep().avoided(),
+          origin());
+      return result.isAccurate();
     }
   }
 

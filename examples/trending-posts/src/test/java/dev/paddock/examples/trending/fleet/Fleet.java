@@ -142,6 +142,10 @@ final class Fleet implements AutoCloseable {
   void endInstances() {
     instances.forEach(Instance::end);
     instances.clear();
+    forgetBoards();
+  }
+
+  void forgetBoards() {
     redis.console().text("FLUSHALL");
   }
 

@@ -7,29 +7,39 @@ package dev.paddock.examples.trending.fleet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /** Two processes of the application, one of them processed ahead of time, with real servers. */
 @Tag("any-jdk")
 @Tag("ci")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TrendingPostsIT {
-  private static final int VOTES = 20_000;
+  private static final int VOTES = 50_000;
   private static final int REQUESTS = 40;
 
   /** A slow machine must not look like a Redis that does not answer, or a lost lease. */
   private static final String[] PATIENCE = {
     "--spring.cache.redis.time-to-live=1h",
+    // Loads that are released together must not all end in the same instant.
+    "--spring.datasource.hikari.maximum-pool-size=1",
+    "--spring.datasource.hikari.connection-timeout=300000",
+    Rollout.SWITCHABLE,
     "--paddock.connect-timeout=3m",
     "--paddock.command-timeout=1m",
     "--paddock.defaults.adaptive-waiting=false",
@@ -38,42 +48,80 @@ final class TrendingPostsIT {
     "--paddock.caches.trending.max-wait=5m"
   };
 
-  private static final Pattern ACTIVE =
-      Pattern.compile("http_server_requests_active_seconds_count\\{[^\\n]* (\\d+)");
+  private static final Pattern CALLS = Pattern.compile("\"calls\":(\\d+)");
 
   private final HttpClient client = HttpClient.newHttpClient();
+
+  private final List<Fleet.Instance> instances = new ArrayList<>();
+  private Fleet fleet;
+  private long sent;
+
+  @BeforeAll
+  void start() throws Exception {
+    fleet = new Fleet(VOTES);
+    instances.addAll(fleet.start(List.of("a"), Variant.DEPENDENCY, false, PATIENCE));
+    instances.addAll(fleet.start(List.of("b"), Variant.EARLY_REFRESH, true, PATIENCE));
+    assertThat(instances.get(1).output()).contains("Starting AOT-processed");
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    fleet.close();
+  }
+
+  /** Sends requests for a board that is not cached, and returns once Redis has it. */
+  private List<HttpResponse<String>> herd() throws SQLException {
+    fleet.forgetBoards();
+    fleet.execute("SELECT pg_stat_statements_reset()");
+    List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
+    // Nobody can read the votes until all requests are there.
+    fleet.execute("BEGIN; LOCK TABLE votes");
+    for (int i = 0; i < REQUESTS; i++) {
+      answers.add(ask(instances.get(i % 2), "/boards/all"));
+    }
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> reads(instances.get(0)) + reads(instances.get(1)) >= sent + REQUESTS);
+    sent += REQUESTS;
+    fleet.execute("COMMIT");
+    List<HttpResponse<String>> all = answers.stream().map(CompletableFuture::join).toList();
+    await().atMost(Duration.ofMinutes(2)).until(() -> fleet.millisToLive("trending::all") > 0);
+    return all;
+  }
 
   @Test
   @Timeout(600)
   void twoInstances_askedForAColdBoardByMany_computeItOnce() throws Exception {
-    try (Fleet fleet = new Fleet(VOTES)) {
-      List<Fleet.Instance> instances =
-          new ArrayList<>(fleet.start(List.of("a"), Variant.DEPENDENCY, false, PATIENCE));
-      instances.addAll(fleet.start(List.of("b"), Variant.EARLY_REFRESH, true, PATIENCE));
-      assertThat(instances.get(1).output()).contains("Starting AOT-processed");
-      List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
+    List<HttpResponse<String>> answers = herd();
 
-      // Nobody can read the votes until all requests are there.
-      fleet.execute("BEGIN; LOCK TABLE votes");
-      for (int i = 0; i < REQUESTS; i++) {
-        answers.add(ask(instances.get(i % 2), "/boards/all"));
-      }
-      await()
-          .atMost(Duration.ofMinutes(2))
-          .until(() -> active(instances.get(0)) + active(instances.get(1)) >= REQUESTS + 2);
-      fleet.execute("COMMIT");
-
-      CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)).join();
-      assertThat(fleet.aggregations()).isEqualTo(1);
-      for (CompletableFuture<HttpResponse<String>> answer : answers) {
-        assertThat(answer.join().statusCode()).isEqualTo(200);
-        assertThat(answer.join().body()).contains("\"votes\":", "\"stale\":false");
-      }
-      assertThat(answers)
-          .filteredOn(answer -> answer.join().body().contains("\"ranQuery\":true"))
-          .hasSize(1);
-      assertThat(fleet.millisToLive("trending::all")).isBetween(1L, 3_600_000L);
+    assertThat(fleet.aggregations()).isEqualTo(1);
+    for (HttpResponse<String> answer : answers) {
+      assertThat(answer.statusCode()).isEqualTo(200);
+      assertThat(answer.body()).contains("\"votes\":", "\"stale\":false");
     }
+    assertThat(answers)
+        .filteredOn(answer -> answer.body().contains("\"ranQuery\":true"))
+        .hasSize(1);
+    assertThat(fleet.millisToLive("trending::all")).isBetween(1L, 3_600_000L);
+  }
+
+  @Test
+  @Timeout(600)
+  void rollout_predictsTheLoadsThatProtectionRuns() throws Exception {
+    Rollout.Result result =
+        new Rollout(instances)
+            .run(
+                started -> {
+                  started.run();
+                  herd();
+                  return fleet.aggregations();
+                });
+
+    assertThat(result.observed().queries()).isEqualTo(REQUESTS);
+    assertThat(result.observed().loads()).isEqualTo(REQUESTS);
+    assertThat(result.advice()).containsExactly("paddock.caches.trending.protection=on");
+    assertThat(result.protectedStep()).isEqualTo(new Rollout.Step(1, 1, 0, REQUESTS - 1));
+    assertThat(result).matches(Rollout.Result::isAccurate);
   }
 
   private CompletableFuture<HttpResponse<String>> ask(Fleet.Instance instance, String path) {
@@ -81,13 +129,9 @@ final class TrendingPostsIT {
         HttpRequest.newBuilder(instance.uri(path)).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Returns how many requests an instance is at work on, with the one that asks for this. */
-  private int active(Fleet.Instance instance) {
-    int sum = 0;
-    Matcher count = ACTIVE.matcher(ask(instance, "/actuator/prometheus").join().body());
-    while (count.find()) {
-      sum += Integer.parseInt(count.group(1));
-    }
-    return sum;
+  /** Returns how many reads an instance has made since its start. */
+  private long reads(Fleet.Instance instance) {
+    Matcher calls = CALLS.matcher(ask(instance, "/actuator/paddock/trending").join().body());
+    return calls.find() ? Long.parseLong(calls.group(1)) : 0;
   }
 }
