@@ -3,7 +3,7 @@
 
 const MS = 1000;
 
-const SIGN_ORDER = ['miss', 'stale', 'accepted', 'refused', 'unknown', 'doubted', 'lost', 'degraded', 'invalidated', 'killed', 'paused', 'resumed', 'moved', 'freed'];
+const SIGN_ORDER = ['miss', 'stale', 'accepted', 'refused', 'unknown', 'doubted', 'lost', 'degraded', 'overloaded', 'invalidated', 'killed', 'paused', 'resumed', 'moved', 'freed'];
 
 /** Outcomes of a fill after which the value is stored. */
 const ACCEPTED = new Set(['STORED', 'STORED_LATE']);
@@ -75,6 +75,7 @@ export class RunModel {
       case 'row':
         this.lines.push(line);
         this.row = line.row;
+        this.closeUnusedLeases();
         return;
       case 'error':
         this.lines.push(line);
@@ -191,7 +192,7 @@ export class RunModel {
         }
         break;
       case 'Paused':
-        this.pauses.push({ lane, from: m.at, to: Infinity, dead: false });
+        if (m.c !== 'source') this.pauses.push({ lane, from: m.at, to: Infinity, dead: false });
         break;
       case 'Resumed':
         for (const pause of this.pauses) if (pause.lane === lane && !pause.dead) pause.to = Math.min(pause.to, m.at);
@@ -200,6 +201,13 @@ export class RunModel {
     }
     const kind = kindOf(m);
     if (kind) this.marks.push({ lane, at: m.at, since: m.since, kind, name: m.k, detail: m.d, cell: m.c });
+  }
+
+  /** A fill lease that is released before its load starts has no LeaseEnded. */
+  closeUnusedLeases() {
+    for (const lease of this.reads ? this.leaseList : []) {
+      if (!lease.ended && !lease.lost && !lease.killed && !lease.renewed.length) lease.ended = lease.began;
+    }
   }
 
   /** A holder goes by its own clock. If Redis renews the lease after all, nobody else has had it. */
@@ -308,6 +316,8 @@ export function kindOf(m) {
       return 'moved';
     case 'Degraded':
       return 'degraded';
+    case 'SourceOverloaded':
+      return 'overloaded';
     case 'LockFreed':
       return 'freed';
     default:

@@ -19,6 +19,7 @@ export const SIGNS = {
   doubted: { label: 'lease in doubt, then renewed', color: '--ink-soft' },
   lost: { label: 'lease lost', color: '--refused' },
   degraded: { label: 'given a retry time', color: '--ink' },
+  overloaded: { label: 'overload detected', color: '--invalidated' },
   invalidated: { label: 'invalidated', color: '--invalidated' },
   killed: { label: 'killed', color: '--ink' },
   paused: { label: 'paused', color: '--ink' },
@@ -90,6 +91,13 @@ export function drawSign(ctx, kind, x, y, s, color, paper) {
       ctx.moveTo(x, y - s * 0.5);
       ctx.lineTo(x, y);
       ctx.lineTo(x + s * 0.4, y + s * 0.2);
+      ctx.stroke();
+      break;
+    case 'overloaded':
+      ctx.moveTo(x, y - s * 1.1);
+      ctx.lineTo(x, y + s * 0.2);
+      ctx.moveTo(x, y + s);
+      ctx.lineTo(x, y + s * 1.05);
       ctx.stroke();
       break;
     case 'invalidated':

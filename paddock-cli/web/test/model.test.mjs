@@ -125,3 +125,16 @@ test('a missed timing target shows in the headline', () => {
   assert.equal(headline({ met: true, coldStart: { missedTarget: '80 %' } }), '✓ As expected, apart from timing');
   assert.equal(headline({ met: false, coldStart: { missedTarget: '80 %' } }), '✗ Not as expected');
 });
+
+test('a stalled source has signs, and is not shown as a paused process', () => {
+  const model = new RunModel(DEFAULTS);
+  const source = { p: -1, c: 'source' };
+  [begun, mark('Paused', 2000, source), mark('SourceOverloaded', 3000), mark('Resumed', 4000, source)].forEach((line) => model.add(line));
+  assert.deepEqual(model.keys(), ['overloaded', 'paused', 'resumed']);
+});
+
+test('a lease that was released unused does not last to the end of the run', () => {
+  const model = new RunModel(DEFAULTS);
+  [begun, mark('LeaseGranted', 2000), { t: 'row', row: { met: true } }].forEach((line) => model.add(line));
+  assert.equal(model.leaseList[0].ended, 2000);
+});

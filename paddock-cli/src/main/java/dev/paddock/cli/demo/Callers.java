@@ -52,7 +52,8 @@ final class Callers {
 
   void start(ExecutorService threads) {
     for (int i = 0; i < run.callers(); i++) {
-      threads.execute(this::call);
+      int caller = i;
+      threads.execute(() -> call(caller));
     }
   }
 
@@ -61,16 +62,12 @@ final class Callers {
     stopped.set(true);
   }
 
-  private void call() {
+  private void call(int caller) {
     try {
-      WallClock.sleepUntil(run.startAtMicros());
-      long askedMicros = WallClock.micros();
-      if (asked.incrementAndGet() == run.callers()) {
-        reports.accept(new Report.AllAsked(run.round()));
-      }
-      answers.add(ask(askedMicros));
-      for (int reads = 1; (run.again() || reads < run.reads()) && !stopped.get(); reads++) {
-        answers.add(ask(WallClock.micros()));
+      if (run.steady() == null) {
+        askTogether();
+      } else {
+        askSteadily(caller, run.steady());
       }
     } catch (InterruptedException e) {
       // The worker is ending.
@@ -79,6 +76,27 @@ final class Callers {
       if (busy.decrementAndGet() == 0) {
         whenDone.accept(List.copyOf(answers));
       }
+    }
+  }
+
+  private void askTogether() throws InterruptedException {
+    WallClock.sleepUntil(run.startAtMicros());
+    long askedMicros = WallClock.micros();
+    if (asked.incrementAndGet() == run.callers()) {
+      reports.accept(new Report.AllAsked(run.round()));
+    }
+    answers.add(ask(askedMicros));
+    for (int reads = 1; (run.again() || reads < run.reads()) && !stopped.get(); reads++) {
+      answers.add(ask(WallClock.micros()));
+    }
+  }
+
+  private void askSteadily(int caller, Order.Steady steady) throws InterruptedException {
+    long period = TimeUnit.MILLISECONDS.toMicros(steady.periodMillis());
+    long duration = TimeUnit.MILLISECONDS.toMicros(steady.durationMillis());
+    for (long at = period * caller / run.callers(); at < duration && !stopped.get(); at += period) {
+      WallClock.sleepUntil(run.startAtMicros() + at);
+      answers.add(ask(WallClock.micros()));
     }
   }
 

@@ -103,6 +103,10 @@ final class Catalogue {
           new KilledMaster(),
           new TwoHolders(),
           new LostMinority(),
+          new EarlyRefresh(true),
+          new EarlyRefresh(false),
+          new Overload(true),
+          new Overload(false),
           new ColdStart(ColdStart.Variant.CONTROL, null),
           new ColdStart(ColdStart.Variant.LIMITED, null),
           new ColdStart(ColdStart.Variant.KILLED, null));

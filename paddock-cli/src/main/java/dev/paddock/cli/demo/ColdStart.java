@@ -66,15 +66,18 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
 
   @Override
   public Settings sizes(Settings given) {
-    return new Settings(
-        processes == null ? given.processes() : processes,
-        CALLERS,
-        LOAD_MILLIS,
-        LEASE_MILLIS,
-        given.repeat(),
-        given.redisUri(),
-        given.topology(),
-        0);
+    return given.withFixedSizes(
+        processes == null ? given.processes() : processes, CALLERS, LOAD_MILLIS, LEASE_MILLIS);
+  }
+
+  @Override
+  public boolean hasFixedSizes() {
+    return true;
+  }
+
+  @Override
+  public boolean isSelectedBy(List<String> names) {
+    return names.contains(NAME) || names.contains(name());
   }
 
   @Override

@@ -52,6 +52,7 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  ./paddock demo --only unprotected,paddock-wait --source-connections 5",
+      "  ./paddock demo --only early-refresh,overload --verbose",
       "  ./paddock demo --only cold-start",
       "  ./paddock demo --topology sentinel",
       "  ./paddock demo --topology cluster --only paddock-migrated,paddock-failover --repeat 5",
@@ -119,9 +120,10 @@ public final class DemoCommand implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description =
-          "run only these experiments: ${COMPLETION-CANDIDATES}. The last three run only when"
-              + " named, and cold-start selects all three: with 4 and 8 processes unless"
-              + " --processes is given, and with fixed callers, load time and lease",
+          "run only these experiments: ${COMPLETION-CANDIDATES}. The last seven run only when"
+              + " named, with fixed callers, load time and lease. early-refresh and overload"
+              + " include their controls. cold-start selects all three cold starts, with 4 and 8"
+              + " processes unless --processes is given",
       completionCandidates = ExperimentNames.class)
   private List<String> only = new ArrayList<>();
 
@@ -317,11 +319,12 @@ public final class DemoCommand implements Callable<Integer> {
     List<Experiment> chosen = new ArrayList<>();
     List<ColdStart> coldStarts = new ArrayList<>();
     for (Experiment each : possible) {
+      if (!each.isSelectedBy(names)) {
+        continue;
+      }
       if (each instanceof ColdStart coldStart) {
-        if (names.contains(ColdStart.NAME) || names.contains(each.name())) {
-          coldStarts.add(coldStart);
-        }
-      } else if (names.isEmpty() || names.contains(each.name())) {
+        coldStarts.add(coldStart);
+      } else {
         chosen.add(each);
       }
     }

@@ -6,6 +6,7 @@ package dev.paddock.cli.demo;
 
 import java.io.IOException;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /** One experiment: what is expected, how it is carried out, what came of it. */
@@ -59,6 +60,16 @@ interface Experiment {
    * @throws InterruptedException if the thread was interrupted
    */
   Finding run(Stage stage) throws IOException, InterruptedException;
+
+  /** Returns whether it ignores the chosen callers, load time and lease. */
+  default boolean hasFixedSizes() {
+    return false;
+  }
+
+  /** Returns whether the demo runs it, given the names in {@code --only}. */
+  default boolean isSelectedBy(List<String> names) {
+    return names.isEmpty() || names.contains(name());
+  }
 
   /** Returns the sizes that it runs with, given those that the user chose. */
   default Settings sizes(Settings given) {

@@ -192,21 +192,30 @@ final class Journal {
         if (found != null) {
           return found;
         }
-        refuseTrouble(what);
-        long left = deadlineNanos - System.nanoTime();
-        if (left <= 0) {
-          throw new DemoException(
-              activity
-                  + " timed out after "
-                  + limitSeconds
-                  + " s: still no "
-                  + what
-                  + "; try fewer --processes or --callers");
-        }
-        boolean inTime = wakeUp.await(left, TimeUnit.NANOSECONDS);
+        checkProgress(what);
+        boolean inTime = wakeUp.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         if (!inTime) {
           deadlineNanos = System.nanoTime();
         }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Throws a {@link DemoException} if a process has failed or the time limit has passed. */
+  void checkProgress(String what) {
+    lock.lock();
+    try {
+      refuseTrouble(what);
+      if (deadlineNanos - System.nanoTime() <= 0) {
+        throw new DemoException(
+            activity
+                + " timed out after "
+                + limitSeconds
+                + " s: still no "
+                + what
+                + "; try fewer --processes or --callers");
       }
     } finally {
       lock.unlock();

@@ -71,7 +71,7 @@ public final class LiveDemo implements AutoCloseable {
                       : "recipes",
               each.workload().title,
               each.workload().description,
-              each instanceof ColdStart,
+              each.hasFixedSizes(),
               each.limitsSource()));
     }
     return Json.write(entries);

@@ -48,6 +48,7 @@ final class Marks {
       return mark(event, atMicros, null, not.reason());
     } else if (event instanceof CacheEvent.Miss
         || event instanceof CacheEvent.StaleServed
+        || event instanceof CacheEvent.SourceOverloaded
         || event instanceof CacheEvent.LeaseRenewed
         || event instanceof CacheEvent.OutageServed) {
       return mark(event, atMicros, null, null);

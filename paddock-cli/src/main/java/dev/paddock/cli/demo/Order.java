@@ -7,6 +7,7 @@ package dev.paddock.cli.demo;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What the coordinator tells a worker: one line of JSON on its standard input. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "order")
@@ -15,10 +16,12 @@ import java.util.List;
   @JsonSubTypes.Type(Order.Outlive.class),
   @JsonSubTypes.Type(Order.Aggregation.class),
   @JsonSubTypes.Type(Order.LetGo.class),
+  @JsonSubTypes.Type(Order.EndLoad.class),
   @JsonSubTypes.Type(Order.InvalidationReturned.class),
   @JsonSubTypes.Type(Order.Run.class),
   @JsonSubTypes.Type(Order.Stop.class),
   @JsonSubTypes.Type(Order.Seed.class),
+  @JsonSubTypes.Type(Order.Put.class),
   @JsonSubTypes.Type(Order.Invalidate.class),
   @JsonSubTypes.Type(Order.Peek.class),
   @JsonSubTypes.Type(Order.Bye.class)
@@ -69,6 +72,9 @@ sealed interface Order {
    */
   record LetGo(List<Long> butNot) implements Order {}
 
+  /** Ends a held load immediately, with a value or with a timeout. */
+  record EndLoad(long version, boolean timedOut) implements Order {}
+
   /**
    * An invalidation has returned to its caller, in whichever process.
    *
@@ -87,6 +93,7 @@ sealed interface Order {
    * @param reads how often each asks, one read after another
    * @param again whether each asks again once it is answered, until {@link Stop}
    * @param patienceMillis how long a recipe tries before it gives up
+   * @param steady a fixed rate of reads, in place of {@code reads} and {@code again}
    */
   record Run(
       long round,
@@ -96,8 +103,12 @@ sealed interface Order {
       long startAtMicros,
       int reads,
       boolean again,
-      long patienceMillis)
+      long patienceMillis,
+      @Nullable Steady steady)
       implements Order {}
+
+  /** Each caller reads once per period, and the callers are spread evenly over the period. */
+  record Steady(long periodMillis, long durationMillis) {}
 
   /**
    * Ends a run: callers finish what they are at.
@@ -113,6 +124,9 @@ sealed interface Order {
    * @param cell where
    */
   record Seed(Strategy strategy, Cell cell) implements Order {}
+
+  /** Stores a fresh value in a Paddock cache, then sends {@link Report.Seeded}. */
+  record Put(Strategy strategy, Cell cell) implements Order {}
 
   /**
    * Removes the value: by Paddock, or by DEL.

@@ -66,9 +66,9 @@ final class PaddockReading implements Reading {
     return new PaddockReading(paddock, source, prefix, caches, Strategy.PADDOCK_IMPATIENT);
   }
 
-  /** Returns the same, for callers that read a new key each time under the strategy's limit. */
-  PaddockReading limited(Strategy limit) {
-    return new PaddockReading(paddock, source, prefix, caches, limit);
+  /** Returns a view of the same caches that reads by another strategy. */
+  PaddockReading as(Strategy other) {
+    return new PaddockReading(paddock, source, prefix, caches, other);
   }
 
   private CacheBuilder<String, Leaderboard> builder(Cell cell) {
@@ -80,8 +80,14 @@ final class PaddockReading implements Reading {
           builder.loadLimit(
               new LoadLimit(
                   prefix + cell.name(), ColdStart.LIMIT, Duration.ofMillis(cell.leaseMillis())));
+      case PADDOCK_SHORT_TTL -> builder.jitter(0);
+      case PADDOCK_EARLY_REFRESH -> builder.jitter(0).earlyRefreshAt(EarlyRefresh.REFRESH_AT);
       default -> builder;
     };
+  }
+
+  private boolean hasShortTtl() {
+    return strategy == Strategy.PADDOCK_SHORT_TTL || strategy == Strategy.PADDOCK_EARLY_REFRESH;
   }
 
   private Cache<String, Leaderboard> cache(Cell cell) {
@@ -91,7 +97,11 @@ final class PaddockReading implements Reading {
             builder(cell)
                 .loader((key, context) -> source.load(cell))
                 .keyPrefix(prefix)
-                .timeToLive(Duration.ofMillis(Cell.TIME_TO_LIVE_MILLIS))
+                .timeToLive(
+                    Duration.ofMillis(
+                        hasShortTtl()
+                            ? EarlyRefresh.TIME_TO_LIVE_MILLIS
+                            : Cell.TIME_TO_LIVE_MILLIS))
                 .serveStaleFor(Duration.ofMillis(cell.staleMillis()))
                 .leaseFloor(Duration.ofMillis(1))
                 .leaseTime(Duration.ofMillis(cell.leaseMillis()))
@@ -107,7 +117,7 @@ final class PaddockReading implements Reading {
     if (strategy.readsNewKeys()) {
       return cache.get(newKeyPrefix + newKeys.incrementAndGet());
     }
-    if (strategy == Strategy.PADDOCK_STALE) {
+    if (strategy == Strategy.PADDOCK_STALE || hasShortTtl()) {
       return cache.get(Cell.KEY);
     }
     CallOptions<String, Leaderboard> fresh = cache.options().alwaysFresh();
@@ -129,6 +139,10 @@ final class PaddockReading implements Reading {
       TimeUnit.MILLISECONDS.sleep(1);
       found = cache.lookup(Cell.KEY);
     }
+  }
+
+  void put(Cell cell, Leaderboard value) {
+    cache(cell).put(Cell.KEY, value);
   }
 
   @Override

@@ -38,6 +38,10 @@ record Settings(
     return processes * callers;
   }
 
+  Settings withFixedSizes(int fleetSize, int callersEach, long load, long lease) {
+    return new Settings(fleetSize, callersEach, load, lease, repeat, redisUri, topology, 0);
+  }
+
   Settings withUnlimitedSource() {
     return new Settings(processes, callers, loadMillis, leaseMillis, repeat, redisUri, topology, 0);
   }

@@ -7,11 +7,14 @@ package dev.paddock.cli.demo;
 import dev.paddock.cli.demo.Leaderboard.Post;
 import dev.paddock.testkit.internal.WallClock;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -30,6 +33,10 @@ final class Source {
     AggregationException() {
       super("the aggregation failed: the votes can't be read");
     }
+
+    AggregationException(TimeoutException cause) {
+      super("the aggregation timed out", cause);
+    }
   }
 
   private static final List<String> SUBJECTS =
@@ -43,6 +50,7 @@ final class Source {
   private final Consumer<Report.Mark> marks;
   private final long firstVersion;
   private final Set<Long> held = new HashSet<>();
+  private final Map<Long, Order.EndLoad> ends = new HashMap<>();
   private Order.Aggregation terms = new Order.Aggregation(0, false, false, false, false, 0);
   private long lastInvalidationMicros;
   private long loads;
@@ -95,6 +103,16 @@ final class Source {
               terms.outlived(),
               terms.connections());
       held.retainAll(order.butNot());
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void end(Order.EndLoad order) {
+    lock.lock();
+    try {
+      ends.put(order.version(), order);
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -179,7 +197,12 @@ final class Source {
     boolean failed = true;
     reports.accept(new Report.LoadBegan(cell.name(), version, askedMicros, beganMicros));
     try {
-      WallClock.sleepUntil(awaitHold(version) + durationMicros(version));
+      Order.EndLoad end = awaitHold(version);
+      if (end == null) {
+        WallClock.sleepUntil(WallClock.micros() + durationMicros(version));
+      } else if (end.timedOut()) {
+        throw new AggregationException(new TimeoutException());
+      }
       failed = awaitInvalidation(beganMicros).failing();
     } finally {
       reports.accept(new Report.LoadEnded(cell.name(), version, WallClock.micros(), failed));
@@ -212,16 +235,17 @@ final class Source {
     }
   }
 
-  private long awaitHold(long version) throws InterruptedException {
+  /** Returns the order that ended the load; null if it has its usual time ahead of it. */
+  private Order.@Nullable EndLoad awaitHold(long version) throws InterruptedException {
     lock.lock();
     try {
       if (terms.held()) {
         held.add(version);
-        while (held.contains(version)) {
+        while (held.contains(version) && !ends.containsKey(version)) {
           changed.await();
         }
       }
-      return WallClock.micros();
+      return ends.remove(version);
     } finally {
       held.remove(version);
       lock.unlock();

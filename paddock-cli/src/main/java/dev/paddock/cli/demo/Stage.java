@@ -221,6 +221,12 @@ final class Stage {
     return first("expired value", Report.Seeded.class, r -> r.cell().equals(cell.name())).version();
   }
 
+  /** Has a fresh value stored in a Paddock cache. */
+  void put(Strategy strategy, Cell cell) throws InterruptedException {
+    fleet.worker(0).send(new Order.Put(strategy, cell));
+    first("stored value", Report.Seeded.class, r -> r.cell().equals(cell.name()));
+  }
+
   /**
    * Has all callers of all processes ask at the same instant, once each.
    *
@@ -260,11 +266,30 @@ final class Stage {
     return ask(strategy, cell, settings.callers(), reads, false, WarmUp.NO_HURRY_MILLIS);
   }
 
+  /** Has each caller read once per period, at a steady rate overall. */
+  Round askSteadily(Strategy strategy, Cell cell, int periodMillis, int seconds) {
+    Order.Steady steady = new Order.Steady(periodMillis, TimeUnit.SECONDS.toMillis(seconds));
+    return ask(strategy, cell, settings.callers(), 1, false, WarmUp.NO_HURRY_MILLIS, steady);
+  }
+
   private Round ask(
       Strategy strategy, Cell cell, int callers, int reads, boolean again, long patienceMillis) {
+    return ask(strategy, cell, callers, reads, again, patienceMillis, null);
+  }
+
+  private Round ask(
+      Strategy strategy,
+      Cell cell,
+      int callers,
+      int reads,
+      boolean again,
+      long patienceMillis,
+      Order.@Nullable Steady steady) {
     long id = ++rounds;
     long startAtMicros = WallClock.micros() + LEAD_MICROS;
-    toAll(new Order.Run(id, strategy, cell, callers, startAtMicros, reads, again, patienceMillis));
+    toAll(
+        new Order.Run(
+            id, strategy, cell, callers, startAtMicros, reads, again, patienceMillis, steady));
     Set<Integer> all = IntStream.range(0, settings.processes()).boxed().collect(Collectors.toSet());
     return new Round(id, journal, fleet, startAtMicros, all);
   }

@@ -28,6 +28,12 @@ enum Strategy {
   PADDOCK_STALE,
   /** Paddock; callers wait for as long as a lease lasts, then they are told when to retry. */
   PADDOCK_IMPATIENT,
+  /** Paddock; values expire within seconds. */
+  PADDOCK_SHORT_TTL,
+  /** Paddock; values would expire within seconds, but are refreshed early. */
+  PADDOCK_EARLY_REFRESH,
+  /** Paddock's {@code CacheAside}. */
+  PADDOCK_ASIDE,
   /** Paddock; every read is of a new key, under {@code maxConcurrentLoads}. */
   PADDOCK_PROCESS_LIMIT,
   /** Paddock; every read is of a new key, under a {@code loadLimit}. */
@@ -39,10 +45,7 @@ enum Strategy {
    * @return false for the recipes
    */
   boolean isPaddock() {
-    return this == PADDOCK_FRESH
-        || this == PADDOCK_STALE
-        || this == PADDOCK_IMPATIENT
-        || readsNewKeys();
+    return name().startsWith("PADDOCK_");
   }
 
   boolean readsNewKeys() {

@@ -23,11 +23,16 @@ final class Table {
       List<Experiment> experiments,
       List<Row> rows,
       boolean verbose) {
-    boolean onlyColdStarts = experiments.stream().allMatch(ColdStart.class::isInstance);
-    List<String> lines =
-        onlyColdStarts
-            ? new ArrayList<>(List.of("Redis " + redisVersion + "."))
-            : head(settings, redisVersion, rows);
+    List<String> lines;
+    if (experiments.stream().allMatch(ColdStart.class::isInstance)) {
+      lines = new ArrayList<>(List.of("Redis " + redisVersion + "."));
+    } else {
+      lines =
+          experiments.stream().allMatch(Experiment::hasFixedSizes)
+              ? wrap(settings.processes() + " processes on Redis " + redisVersion + ".", WIDTH)
+              : sizes(settings, redisVersion, rows);
+      addColumnNames(lines);
+    }
     for (Workload workload : Workload.values()) {
       List<String> section = new ArrayList<>();
       for (int i = 0; i < rows.size(); i++) {
@@ -61,27 +66,29 @@ final class Table {
     return String.join("\n", lines) + "\n";
   }
 
-  private static List<String> head(Settings settings, String redisVersion, List<Row> rows) {
-    List<String> lines =
-        wrap(
-            String.format(
-                Locale.ROOT,
-                "%d processes x %d callers on Redis %s. A load takes %d ms. Locks and leases"
-                    + " last %d ms%s.%s",
-                settings.processes(),
-                settings.callers(),
-                redisVersion,
-                settings.loadMillis(),
-                settings.leaseMillis(),
-                find(rows, "recipe") == null
-                    ? ""
-                    : " (" + CacheAside.Recipe.LONG_LOCK_MILLIS / 1000 + " s in recipe)",
-                settings.sourceConnections() == 0
-                    ? ""
-                    : " Source connections per process in a cache stampede: "
-                        + settings.sourceConnections()
-                        + "."),
-            WIDTH);
+  private static List<String> sizes(Settings settings, String redisVersion, List<Row> rows) {
+    return wrap(
+        String.format(
+            Locale.ROOT,
+            "%d processes x %d callers on Redis %s. A load takes %d ms. Locks and leases"
+                + " last %d ms%s.%s",
+            settings.processes(),
+            settings.callers(),
+            redisVersion,
+            settings.loadMillis(),
+            settings.leaseMillis(),
+            find(rows, "recipe") == null
+                ? ""
+                : " (" + CacheAside.Recipe.LONG_LOCK_MILLIS / 1000 + " s in recipe)",
+            settings.sourceConnections() == 0
+                ? ""
+                : " Source connections per process in a cache stampede: "
+                    + settings.sourceConnections()
+                    + "."),
+        WIDTH);
+  }
+
+  private static void addColumnNames(List<String> lines) {
     lines.add("");
     lines.add(
         columns(
@@ -94,7 +101,6 @@ final class Table {
             "max ms",
             "Redis cmds",
             "expected"));
-    return lines;
   }
 
   private static void addRow(List<String> lines, Experiment experiment, Row row, boolean verbose) {
@@ -198,7 +204,7 @@ final class Table {
   }
 
   private static String columns(Object... cells) {
-    return String.format("%-20s %7s %11s %7s %8s %8s %8s %12s  %s", cells);
+    return String.format("%-21s %6s %11s %7s %8s %8s %8s %12s  %s", cells);
   }
 
   /**

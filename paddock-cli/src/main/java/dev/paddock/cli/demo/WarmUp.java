@@ -53,7 +53,13 @@ record WarmUp(Strategy strategy, int callers, long patienceMillis) {
       case UNPROTECTED, IN_PROCESS -> Strategy.UNPROTECTED;
       case RECIPE, RECIPE_PLAIN_DEL -> Strategy.RECIPE;
       case CHECK_THEN_SET, SETNX_THEN_EXPIRE, PLAIN_DEL, TOKEN_RELEASE -> Strategy.TOKEN_RELEASE;
-      case PADDOCK_FRESH, PADDOCK_STALE, PADDOCK_IMPATIENT -> Strategy.PADDOCK_FRESH;
+      case PADDOCK_FRESH,
+          PADDOCK_STALE,
+          PADDOCK_IMPATIENT,
+          PADDOCK_SHORT_TTL,
+          PADDOCK_EARLY_REFRESH ->
+          Strategy.PADDOCK_FRESH;
+      case PADDOCK_ASIDE -> Strategy.PADDOCK_ASIDE;
       case PADDOCK_PROCESS_LIMIT, PADDOCK_FLEET_LIMIT -> Strategy.PADDOCK_FLEET_LIMIT;
     };
   }

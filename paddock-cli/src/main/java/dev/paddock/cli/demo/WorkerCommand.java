@@ -168,8 +168,14 @@ public final class WorkerCommand implements Callable<Integer> {
       readings.put(Strategy.PADDOCK_FRESH, paddock);
       readings.put(Strategy.PADDOCK_STALE, paddock.allowingStale());
       readings.put(Strategy.PADDOCK_IMPATIENT, paddock.impatient());
-      for (Strategy limit : List.of(Strategy.PADDOCK_PROCESS_LIMIT, Strategy.PADDOCK_FLEET_LIMIT)) {
-        readings.put(limit, paddock.limited(limit));
+      readings.put(Strategy.PADDOCK_ASIDE, new AsideReading(connected, source, prefix));
+      for (Strategy each :
+          List.of(
+              Strategy.PADDOCK_SHORT_TTL,
+              Strategy.PADDOCK_EARLY_REFRESH,
+              Strategy.PADDOCK_PROCESS_LIMIT,
+              Strategy.PADDOCK_FLEET_LIMIT)) {
+        readings.put(each, paddock.as(each));
       }
     }
 
@@ -186,6 +192,8 @@ public final class WorkerCommand implements Callable<Integer> {
         source.behave(aggregation);
       } else if (order instanceof Order.LetGo letGo) {
         source.letGo(letGo);
+      } else if (order instanceof Order.EndLoad end) {
+        source.end(end);
       } else if (order instanceof Order.InvalidationReturned returned) {
         source.invalidationReturned(returned);
       } else if (order instanceof Order.Run run) {
@@ -197,6 +205,8 @@ public final class WorkerCommand implements Callable<Integer> {
         }
       } else if (order instanceof Order.Seed seed) {
         inBackground(() -> seed(seed));
+      } else if (order instanceof Order.Put put) {
+        inBackground(() -> put(put));
       } else if (order instanceof Order.Invalidate invalidate) {
         inBackground(() -> invalidate(invalidate));
       } else if (order instanceof Order.Peek peek) {
@@ -248,6 +258,12 @@ public final class WorkerCommand implements Callable<Integer> {
         // A busy machine. Nothing is measured yet.
         return false;
       }
+    }
+
+    private void put(Order.Put put) {
+      Leaderboard value = source.earlier();
+      paddock.as(put.strategy()).put(put.cell(), value);
+      send(output, new Report.Seeded(put.cell().name(), value.version()));
     }
 
     private void peek(Order.Peek peek) {

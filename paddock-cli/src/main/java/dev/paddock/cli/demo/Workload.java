@@ -17,6 +17,30 @@ enum Workload {
           + UnsharedLoads.LOADS_LONG
           + " load times, and every holder loads. Compare these only with each other."),
   LEASES("Distributed locks", "No cache and no loads: a lease is held while servers fail."),
+  HOT_KEY(
+      "Hot key",
+      "Each process reads one key "
+          + EarlyRefresh.READS_PER_SECOND
+          + " times per second for "
+          + SteadyTraffic.SECONDS
+          + " s. Its TTL is "
+          + EarlyRefresh.TIME_TO_LIVE_MILLIS / 1000
+          + " s, and a load takes "
+          + SteadyTraffic.LOAD_MILLIS
+          + " ms."),
+  OVERLOAD(
+      "Overloaded source",
+      "Each process reads one missing key "
+          + Overload.READS_PER_SECOND
+          + " times per second for "
+          + SteadyTraffic.SECONDS
+          + " s, and the source stalls for the first "
+          + Overload.STALL_SECONDS
+          + " s. A query takes "
+          + SteadyTraffic.LOAD_MILLIS
+          + " ms alone, shares the source with all others, and times out after "
+          + Overload.TIMEOUT_MILLIS / 1000
+          + " s."),
   COLD_START(
       "Cold start",
       ColdStart.CALLERS

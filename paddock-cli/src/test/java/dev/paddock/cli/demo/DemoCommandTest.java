@@ -62,12 +62,12 @@ final class DemoCommandTest {
   }
 
   @Test
-  void experiments_noneChosen_areAllButColdStarts() {
+  void experiments_noneChosen_areAllWithoutFixedSizes() {
     assertThat(parsed().experiments())
         .hasSize(17)
         .isEqualTo(
             Catalogue.on(Topology.STANDALONE).stream()
-                .filter(each -> each.workload() != Workload.COLD_START)
+                .filter(each -> !each.hasFixedSizes())
                 .toList());
   }
 
@@ -83,6 +83,14 @@ final class DemoCommandTest {
             "cold-start-killed 8");
     assertThat(fleets("--only=cold-start-killed", "--processes=4"))
         .containsExactly("cold-start-killed 4");
+  }
+
+  @Test
+  void experiments_steadyTraffic_includeTheirControls() {
+    assertThat(fleets("--only=overload,early-refresh", "--processes=3"))
+        .containsExactly(
+            "early-refresh-control 3", "early-refresh 3", "overload-control 3", "overload 3");
+    assertThat(fleets("--only=overload-control")).containsExactly("overload-control 4");
   }
 
   private static List<String> fleets(String... options) {

@@ -60,6 +60,7 @@ final class WarmUpTest {
             Strategy.RECIPE,
             Strategy.TOKEN_RELEASE,
             Strategy.PADDOCK_FRESH,
+            Strategy.PADDOCK_ASIDE,
             Strategy.PADDOCK_FLEET_LIMIT);
   }
 

@@ -1,0 +1,153 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import dev.paddock.testkit.internal.WallClock;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/**
+ * A hot key is missing while its source stalls. After the stall, the queries that keep arriving
+ * overload the source unless the cache holds them back. The coordinator plays the source, because
+ * all processes share it.
+ *
+ * @param control whether callers read without Paddock
+ */
+record Overload(boolean control) implements SteadyTraffic {
+  static final int READS_PER_SECOND = 10;
+  static final int STALL_SECONDS = 6;
+  static final long TIMEOUT_MILLIS = 1000;
+
+  /** Longer than a read waits, so that slow answers do not lower the rate of reads. */
+  private static final int PERIOD_SECONDS = 5;
+
+  private static final long TICK_MILLIS = 10;
+  private static final String LANE = "source";
+
+  @Override
+  public String pair() {
+    return "overload";
+  }
+
+  @Override
+  public int callers() {
+    return READS_PER_SECOND * PERIOD_SECONDS;
+  }
+
+  @Override
+  public String summary() {
+    return control
+        ? "the control: cache-aside without Paddock"
+        : "Paddock's CacheAside with its defaults";
+  }
+
+  @Override
+  public Workload workload() {
+    return Workload.OVERLOAD;
+  }
+
+  @Override
+  public String expected(Settings settings) {
+    return control
+        ? "the source stays down after the stall: every query times out"
+        : "the source recovers after the stall, and reads succeed from then on";
+  }
+
+  @Override
+  public Set<Strategy> strategies() {
+    return Set.of(strategy());
+  }
+
+  private Strategy strategy() {
+    return control ? Strategy.UNPROTECTED : Strategy.PADDOCK_ASIDE;
+  }
+
+  @Override
+  public Finding run(Stage stage) throws InterruptedException {
+    Cell cell = stage.cell(name());
+    stage.loadsAreHeld();
+    stage.countCommands();
+    Round round = stage.askSteadily(strategy(), cell, PERIOD_SECONDS * 1000, SECONDS);
+    long resumedMicros = round.startAtMicros() + STALL_SECONDS * 1_000_000L;
+    long endMicros = round.startAtMicros() + SECONDS * 1_000_000L;
+    serve(stage, cell, round, resumedMicros);
+    Round.Result result = round.await();
+    List<Load> loads = stage.loads(cell);
+    return Finding.of(
+        loads,
+        result.answers(),
+        0,
+        stage.commands(),
+        result.longestStallMillis(),
+        judge(loads, result.answers(), resumedMicros, endMicros));
+  }
+
+  /** Ends each held load as the source would, until all reads have been answered. */
+  private static void serve(Stage stage, Cell cell, Round round, long resumedMicros)
+      throws InterruptedException {
+    SaturatingSource source =
+        new SaturatingSource(
+            MILLISECONDS.toMicros(LOAD_MILLIS),
+            MILLISECONDS.toMicros(TIMEOUT_MILLIS),
+            resumedMicros);
+    Map<Long, Integer> processes = new HashMap<>();
+    boolean stalled = true;
+    stage.awaitBegin(cell, 1);
+    stage.mark(LANE, "Paused", "the source stalls");
+    while (!round.isOver()) {
+      stage.journal().checkProgress("answer for each caller");
+      MILLISECONDS.sleep(TICK_MILLIS);
+      for (Load load : stage.loads(cell)) {
+        if (processes.putIfAbsent(load.version(), load.process()) == null) {
+          source.begin(load);
+        }
+      }
+      long now = WallClock.micros();
+      if (stalled && now >= resumedMicros) {
+        stalled = false;
+        stage.mark(LANE, "Resumed", "the stall is over");
+      }
+      for (Order.EndLoad end : source.advanceTo(now)) {
+        stage.worker(requireNonNull(processes.get(end.version()))).send(end);
+      }
+    }
+  }
+
+  /** A query that succeeds after {@code endMicros}, when no more reads arrive, is no recovery. */
+  Verdict judge(List<Load> loads, List<Report.Answer> answers, long resumedMicros, long endMicros) {
+    OptionalLong recovered =
+        answers.stream()
+            .filter(answer -> answer.version() != 0 && answer.answeredMicros() <= endMicros)
+            .mapToLong(Report.Answer::answeredMicros)
+            .min();
+    long firstValue = recovered.orElse(Long.MAX_VALUE);
+    List<Report.Answer> later =
+        answers.stream().filter(answer -> answer.askedMicros() >= resumedMicros).toList();
+    boolean relapsed =
+        later.stream().anyMatch(a -> a.askedMicros() > firstValue && a.version() == 0);
+    String outcome =
+        recovered.isEmpty()
+            ? "still down " + MICROSECONDS.toSeconds(endMicros - resumedMicros) + " s"
+            : "recovered " + MICROSECONDS.toMillis(firstValue - resumedMicros) + " ms";
+    return new Verdict(
+        control ? recovered.isEmpty() : recovered.isPresent() && !relapsed,
+        true,
+        outcome
+            + " after the stall; "
+            + (later.size() - Measures.withValue(later))
+            + " of "
+            + later.size()
+            + " reads after the stall failed; "
+            + loads.stream().filter(Load::failed).count()
+            + " queries timed out in all");
+  }
+}

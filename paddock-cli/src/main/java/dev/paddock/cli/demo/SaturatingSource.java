@@ -1,0 +1,57 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A source that divides its capacity among all running queries, so that enough of them make each
+ * other time out. It has no clock of its own.
+ */
+final class SaturatingSource {
+  private final long workMicros;
+  private final long timeoutMicros;
+  private final long stalledUntilMicros;
+
+  /** How much work each running query has had. */
+  private final Map<Load, Long> running = new LinkedHashMap<>();
+
+  private long nowMicros;
+
+  /**
+   * @param workMicros how long a query takes alone
+   * @param stalledUntilMicros before this instant, no query makes progress
+   */
+  SaturatingSource(long workMicros, long timeoutMicros, long stalledUntilMicros) {
+    this.workMicros = workMicros;
+    this.timeoutMicros = timeoutMicros;
+    this.stalledUntilMicros = stalledUntilMicros;
+  }
+
+  void begin(Load query) {
+    running.put(query, 0L);
+  }
+
+  /** Advances to an instant, and returns the queries that have ended by then. */
+  List<Order.EndLoad> advanceTo(long micros) {
+    List<Order.EndLoad> ended = new ArrayList<>();
+    int sharing = running.size();
+    for (Load query : List.copyOf(running.keySet())) {
+      long deadline = query.beganMicros() + timeoutMicros;
+      long from = Math.max(Math.max(nowMicros, stalledUntilMicros), query.beganMicros());
+      long share = Math.max(0, Math.min(micros, deadline) - from) / sharing;
+      boolean done = running.merge(query, share, Long::sum) >= workMicros;
+      if (done || micros >= deadline) {
+        running.remove(query);
+        ended.add(new Order.EndLoad(query.version(), !done));
+      }
+    }
+    nowMicros = micros;
+    return ended;
+  }
+}

@@ -1,0 +1,42 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import java.util.List;
+
+/** An experiment in which reads arrive at a fixed rate. It comes in a pair with its control. */
+interface SteadyTraffic extends Experiment {
+  int SECONDS = 11;
+  long LOAD_MILLIS = 200;
+  long LEASE_MILLIS = 1000;
+
+  /** Returns the name of the pair. */
+  String pair();
+
+  boolean control();
+
+  /** Returns the number of callers in each process. */
+  int callers();
+
+  @Override
+  default String name() {
+    return control() ? pair() + "-control" : pair();
+  }
+
+  @Override
+  default boolean hasFixedSizes() {
+    return true;
+  }
+
+  @Override
+  default boolean isSelectedBy(List<String> names) {
+    return names.contains(pair()) || names.contains(name());
+  }
+
+  @Override
+  default Settings sizes(Settings given) {
+    return given.withFixedSizes(given.processes(), callers(), LOAD_MILLIS, LEASE_MILLIS);
+  }
+}

@@ -1,0 +1,94 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The saturating source and the verdicts, in made-up time. */
+final class SteadyTrafficTest {
+  private static final List<Load> THREE = List.of(load(1, 100), load(2, 200), load(3, 300));
+
+  private static Load load(long version, long began) {
+    return new Load(0, version, began, began, began + 10, false);
+  }
+
+  private static Report.Answer value(long asked) {
+    return new Report.Answer(asked, asked + 1, 1, 0, null);
+  }
+
+  private static Report.Answer failure(long asked) {
+    return new Report.Answer(asked, asked + 1, 0, 0, "timeout");
+  }
+
+  @Test
+  void source_twoQueries_shareItsCapacityOnceTheStallIsOver() {
+    SaturatingSource source = new SaturatingSource(200, 1000, 500);
+    source.begin(load(1, 0));
+    source.begin(load(2, 0));
+
+    assertThat(source.advanceTo(898)).isEmpty();
+    assertThat(source.advanceTo(900))
+        .containsExactly(new Order.EndLoad(1, false), new Order.EndLoad(2, false));
+  }
+
+  @Test
+  void source_advancedLate_doesNoWorkAfterTheTimeout() {
+    SaturatingSource source = new SaturatingSource(200, 1000, 900);
+    source.begin(load(1, 0));
+
+    assertThat(source.advanceTo(5000)).containsExactly(new Order.EndLoad(1, true));
+  }
+
+  @Test
+  void source_afterAStall_staysDownUnderTrafficThatItOtherwiseSurvives() {
+    assertThat(serve(0)).anyMatch(end -> !end.timedOut());
+    assertThat(serve(2000)).hasSizeGreaterThan(100).allMatch(Order.EndLoad::timedOut);
+  }
+
+  /** Starts a query every 100 ms for 20 s. */
+  private static List<Order.EndLoad> serve(long stallMillis) {
+    SaturatingSource source = new SaturatingSource(200_000, 1_000_000, stallMillis * 1000);
+    List<Order.EndLoad> ends = new ArrayList<>();
+    for (long now = 0; now < 20_000_000; now += 10_000) {
+      ends.addAll(source.advanceTo(now));
+      if (now % 100_000 == 0) {
+        source.begin(load(now, now));
+      }
+    }
+    return ends;
+  }
+
+  @Test
+  void earlyRefresh_isMetOnlyIfNobodyWaitsThroughSeveralExpiries() {
+    EarlyRefresh early = new EarlyRefresh(false);
+    List<Report.Answer> answers = List.of(value(0));
+    List<Load> overlapping = List.of(load(1, 100), load(2, 105), load(3, 300));
+
+    assertThat(early.judge(THREE, answers, 0).met()).isTrue();
+    assertThat(early.judge(THREE, answers, 1).met()).isFalse();
+    assertThat(early.judge(THREE.subList(0, 2), answers, 0).met()).isFalse();
+    assertThat(early.judge(overlapping, answers, 0).met()).isFalse();
+    assertThat(early.judge(THREE, List.of(failure(0)), 0).met()).isFalse();
+    assertThat(new EarlyRefresh(true).judge(THREE, answers, 3).met()).isTrue();
+    assertThat(new EarlyRefresh(true).judge(THREE, answers, 0).met()).isFalse();
+  }
+
+  @Test
+  void overload_isMetOnlyIfTheSourceRecoversUnderTrafficAndStaysUp() {
+    assertThat(isMet(false, failure(150), value(160), value(170))).isTrue();
+    assertThat(isMet(false, value(160), failure(170))).isFalse();
+    assertThat(isMet(false, failure(150), value(200))).isFalse();
+    assertThat(isMet(true, failure(150), value(200))).isTrue();
+    assertThat(isMet(true, failure(150), value(160))).isFalse();
+  }
+
+  private static boolean isMet(boolean control, Report.Answer... answers) {
+    return new Overload(control).judge(THREE, List.of(answers), 100, 200).met();
+  }
+}
