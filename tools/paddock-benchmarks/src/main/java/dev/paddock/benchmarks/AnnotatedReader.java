@@ -81,6 +81,11 @@ final class AnnotatedReader implements StoringReader {
     this(uri, ttl, options, withPaddock ? List.of(PaddockAutoConfiguration.class) : List.of());
   }
 
+  static AnnotatedReader withProtection(String uri, String mode) {
+    return new AnnotatedReader(
+        uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of("protection", mode));
+  }
+
   /** The application without Paddock, on the {@link MinimalWriter}. */
   static AnnotatedReader withMinimalWriter(String uri) {
     return new AnnotatedReader(

@@ -105,6 +105,13 @@ enum Figure {
       return bench.springCalls(this);
     }
   },
+  SPRING_OBSERVE(
+      "spring-observe", "hits and misses with protection=observe or off, against RedisCacheManager") {
+    @Override
+    List<Line> measure(Bench bench) throws IOException, InterruptedException {
+      return SpringMisses.measureUnprotected(bench);
+    }
+  },
   SPRING_WAIT(
       "spring-wait",
       "open-in-view, never-cached results and a hung Redis, against RedisCacheManager") {

@@ -116,6 +116,14 @@ final class Rows {
   static final Cost ABSENT_COST = Cost.of("absent row");
   static final Cost EVICTION_COST = Cost.of("eviction");
 
+  static final Row OBSERVED_HIT =
+      fixed(Figure.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
+  static final Row UNPROTECTED_HIT =
+      fixed(Figure.SPRING_OBSERVE, "hit, off", "/s", ratioAtLeast(0.95));
+  static final Row OBSERVED_MISS =
+      fixed(Figure.SPRING_OBSERVE, "miss, observe", "/s", ratioAtLeast(0.85));
+  static final Row UNPROTECTED_MISS = fixed(Figure.SPRING_OBSERVE, "miss, off", "/s", null);
+
   static final Row STUCK_KEYS =
       fixed(Figure.RECOVERY, "hot keys that stay uncached", "", atMost(0));
   static final Row RECOVERY_ERRORS =

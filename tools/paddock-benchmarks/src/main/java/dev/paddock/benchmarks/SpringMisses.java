@@ -59,10 +59,14 @@ final class SpringMisses {
   /** Each round has one sample of every side. */
   private record Rounds(List<Map<Way, Sample>> all) {
     Pairs against(Way baseline, ToDoubleFunction<Sample> value) {
+      return of(Way.ADOPTED, baseline, value);
+    }
+
+    Pairs of(Way way, Way baseline, ToDoubleFunction<Sample> value) {
       Pairs pairs = new Pairs();
       for (Map<Way, Sample> round : all) {
         pairs.add(
-            value.applyAsDouble(requireNonNull(round.get(Way.ADOPTED))),
+            value.applyAsDouble(requireNonNull(round.get(way))),
             value.applyAsDouble(requireNonNull(round.get(baseline))));
       }
       return pairs;
@@ -93,6 +97,30 @@ final class SpringMisses {
     try (WorkerProcess worker = bench.startWorker()) {
       return new SpringMisses(bench, worker).lines();
     }
+  }
+
+  /** Returns the lines of {@code spring-observe}. */
+  static List<Line> measureUnprotected(Bench bench) throws IOException, InterruptedException {
+    try (WorkerProcess worker = bench.startWorker()) {
+      return new SpringMisses(bench, worker).unprotectedLines();
+    }
+  }
+
+  private List<Line> unprotectedLines() throws InterruptedException {
+    List<Way> sides = List.of(Way.OBSERVED, Way.SWITCHED_OFF, Way.ANNOTATED);
+    Rounds misses =
+        compare(
+            "misses",
+            sides,
+            WARM_ROUNDS,
+            scale.stormPairs(),
+            way -> misses(way, scale.stormKeys(), LOAD_MICROS));
+    Rounds hits = compare("hits", sides, WARM_ROUNDS, scale.fillPairs(), this::hits);
+    return List.of(
+        Rows.OBSERVED_HIT.of(hits.of(Way.OBSERVED, Way.ANNOTATED, Sample::perSecond)),
+        Rows.UNPROTECTED_HIT.of(hits.of(Way.SWITCHED_OFF, Way.ANNOTATED, Sample::perSecond)),
+        Rows.OBSERVED_MISS.of(misses.of(Way.OBSERVED, Way.ANNOTATED, Sample::perSecond)),
+        Rows.UNPROTECTED_MISS.of(misses.of(Way.SWITCHED_OFF, Way.ANNOTATED, Sample::perSecond)));
   }
 
   private List<Line> lines() throws InterruptedException {

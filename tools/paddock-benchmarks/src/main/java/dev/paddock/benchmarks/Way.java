@@ -40,6 +40,10 @@ enum Way {
   ADOPTED,
   /** The same, with early refresh set on the cache. */
   ADOPTED_REFRESHING,
+  /** The same, with {@code protection=observe}. */
+  OBSERVED,
+  /** The same, with {@code protection=off}. */
+  SWITCHED_OFF,
   /** Through {@code @Cacheable} on the {@link MinimalWriter}, without Paddock. */
   MINIMAL_WRITER,
   /** By a bucket and a lock of Redisson's. */

@@ -99,6 +99,8 @@ final class Worker implements AutoCloseable {
       case ADOPTED_REFRESHING ->
           new AnnotatedReader(
               uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), SpringRefresh.NEAR_EXPIRY);
+      case OBSERVED -> AnnotatedReader.withProtection(uri, "observe");
+      case SWITCHED_OFF -> AnnotatedReader.withProtection(uri, "off");
       case MINIMAL_WRITER -> AnnotatedReader.withMinimalWriter(uri);
       case REDISSON -> new RedissonReader(uri);
       case REDISSON_NEAR -> new RedissonNearReader(uri);
