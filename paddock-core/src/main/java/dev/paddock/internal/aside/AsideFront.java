@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
 import dev.paddock.ValuePolicy;
+import dev.paddock.internal.claim.Bypass;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -52,23 +53,11 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
     AsideKey<V> access = of(key);
     access.policy = (ValuePolicy<V>) policy;
     access.requested = timeToLive;
+    Bypass bypass = access.bypass();
     return (T)
-        (access.hasEngine() ? new AsideRead<V, E>(access, loader).get() : byHand(access, loader));
-  }
-
-  private <E extends Exception> @Nullable V byHand(
-      AsideKey<V> key, ValueLoader<? extends V, E> loader) throws E {
-    V value = key.read();
-    if (key.isHit(value)) {
-      return value;
-    }
-    key.checkTimeToLive();
-    value = loader.load();
-    AsideValue<V> result = key.storable(value);
-    if (result != null) {
-      result.write();
-    }
-    return value;
+        (bypass == null
+            ? new AsideRead<V, E>(access, loader).get()
+            : new PlainRead<V, E>(access, loader, bypass.observation()).get());
   }
 
   @Override

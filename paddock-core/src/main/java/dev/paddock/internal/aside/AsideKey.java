@@ -8,7 +8,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.ValuePolicy;
+import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.client.AppKey;
@@ -39,6 +41,8 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
       super(null, null, false, false);
     }
   }
+
+  private static final Bypass NO_ENGINE = new Bypass(null, false);
 
   Reach reach = Reach.FLEET;
 
@@ -129,6 +133,30 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
    */
   protected boolean fenceWithoutReplay(List<KeyRange> ranges) {
     return false;
+  }
+
+  /** Stops the loads of a write's ranges without waiting, while protection is off. */
+  protected void fenceInBackground(List<KeyRange> ranges) {
+    Coordinator.of(engine()).writes().fence(ranges, deleter(), OpenLoad.grants());
+  }
+
+  /** Returns null while calls go through the engine. */
+  final @Nullable Bypass bypass() {
+    return hasEngine() ? Coordinator.of(engine()).bypass() : NO_ENGINE;
+  }
+
+  /**
+   * Prepares a write. Returns whether the application's own command is all that is left to send.
+   */
+  final boolean writesByHand(List<KeyRange> ranges) {
+    Bypass bypass = bypass();
+    if (bypass == null) {
+      return fenceWithoutReplay(ranges);
+    }
+    if (bypass.revokes()) {
+      fenceInBackground(ranges);
+    }
+    return true;
   }
 
   /** With {@link Timing#AT_COMMIT}: runs the fill after the commit, or else skips the load. */

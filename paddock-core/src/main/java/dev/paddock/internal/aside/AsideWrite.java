@@ -30,15 +30,11 @@ record AsideWrite<V>(AsideKey<V> key) {
   }
 
   private void change(@Nullable V value, boolean isPattern, Runnable command) {
-    if (!key.hasEngine()) {
-      command.run();
-      return;
-    }
-    if (!isPattern) {
+    if (key.hasEngine() && !isPattern) {
       OpenLoad.onChange(key.id());
     }
     KeyRange range = isPattern ? KeyRange.pattern(key.engineKey()) : KeyRange.key(key.engineKey());
-    if (key.fenceWithoutReplay(List.of(range))) {
+    if (key.writesByHand(List.of(range))) {
       command.run();
       return;
     }

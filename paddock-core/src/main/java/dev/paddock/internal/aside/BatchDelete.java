@@ -30,11 +30,10 @@ final class BatchDelete<V> {
   }
 
   void run() {
-    boolean replayed = first.hasEngine();
-    if (replayed) {
+    if (first.hasEngine()) {
       keys.forEach(key -> OpenLoad.onChange(key.id()));
-      replayed = !first.fenceWithoutReplay(keys.stream().map(BatchDelete::range).toList());
     }
+    boolean replayed = !first.writesByHand(keys.stream().map(BatchDelete::range).toList());
     for (int from = 0; from < keys.size(); from += BATCH) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
       if (!replayed) {

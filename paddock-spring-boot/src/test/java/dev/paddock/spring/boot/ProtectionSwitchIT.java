@@ -11,9 +11,11 @@ import static dev.paddock.spring.boot.ProtectionMode.OFF;
 import static dev.paddock.spring.boot.ProtectionMode.ON;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.CacheAside;
 import dev.paddock.internal.claim.Observation;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.template.PlainAsideAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -39,6 +42,7 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** The {@code protection} property and the switch. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -238,7 +242,7 @@ final class ProtectionSwitchIT {
       }
     }
     waiting.add(later(() -> Shape.LIST.read(app.library, "queued", own)));
-    eventually(() -> app.waits() >= waiting.size() - 2);
+    Instance.awaitWaiters(waiting.size(), app);
     redis.pause();
 
     switchOf(app).setAll(OFF);
@@ -313,6 +317,60 @@ final class ProtectionSwitchIT {
         .containsExactly(5L, 1L, 4L, 2L);
     switchOf(app).setAll(ON);
     Instance.assertHerdLoadsOnce(Shape.PLAIN, app);
+  }
+
+  @Test
+  void cacheAside_isObserved_keepsItsTtl_andRevokesAfterASwitch() {
+    Instance app = start(OBSERVING, "paddock.caches.books.time-to-live=10m");
+    CacheAside<String, String> books = aside(app);
+
+    overlap(3, query -> books.get("book:1", query::get), () -> true);
+
+    assertThat(counts(app, "books"))
+        .extracting(
+            Observation.Counts::reads,
+            Observation.Counts::loads,
+            Observation.Counts::avoidableLoads)
+        .containsExactly(3L, 3L, 2L);
+    assertThat((Long) redis.console().command("TTL", "book:1")).isBetween(400L, 600L);
+
+    switchOf(app).setAll(OFF);
+    CacheAside<String, String> others = aside(start());
+    List<Runnable> deletes =
+        List.of(
+            () -> books.delete("book:2"),
+            () -> books.deleteAll(List.of("book:2", "book:3")),
+            () -> books.deleteMatching("book:*"));
+    for (Runnable delete : deletes) {
+      HeldQuery old = new HeldQuery(() -> "old");
+      var load = later(() -> others.get("book:2", old::get));
+      old.awaitRuns(1);
+      delete.run();
+      eventually(() -> keys("pdk:adopted:*").isEmpty());
+      old.release();
+      assertThat(load.join()).isEqualTo("old");
+      assertThat(keys("book:2")).isEmpty();
+    }
+  }
+
+  private static CacheAside<String, String> aside(Instance app) {
+    return app.context
+        .getBean(CacheAsideFactory.class)
+        .create("books", app.context.getBean(StringRedisTemplate.class));
+  }
+
+  @Test
+  void withPaddockDisabled_theSwitchExists_andSaysThatItDoesNothing(CapturedOutput log) {
+    Contexts.runner(redis.port())
+        .withConfiguration(AutoConfigurations.of(PlainAsideAutoConfiguration.class))
+        .withPropertyValues(Instance.WITHOUT_PADDOCK)
+        .run(
+            context -> {
+              PaddockSwitch modes = context.getBean(PaddockSwitch.class);
+              modes.setAll(ON);
+              assertThat(modes.get("books")).isEqualTo(OFF);
+              assertThat(log.getAll()).contains("cannot be switched");
+            });
   }
 
   @Test

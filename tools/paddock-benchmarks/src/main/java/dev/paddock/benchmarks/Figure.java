@@ -106,7 +106,8 @@ enum Figure {
     }
   },
   SPRING_OBSERVE(
-      "spring-observe", "hits and misses with protection=observe or off, against RedisCacheManager") {
+      "spring-observe",
+      "hits and misses with protection=observe or off, against RedisCacheManager") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return SpringMisses.measureUnprotected(bench);

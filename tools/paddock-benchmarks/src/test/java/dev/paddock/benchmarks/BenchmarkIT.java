@@ -163,9 +163,12 @@ final class BenchmarkIT {
     JsonNode report = measure(EnumSet.of(Figure.SPRING_OBSERVE));
 
     for (String mode : List.of("observe", "off")) {
-      assertThat(line(report, "spring-observe", "hit, " + mode).get("ratio").asDouble()).isPositive().isFinite();
+      assertThat(line(report, "spring-observe", "hit, " + mode).get("ratio").asDouble())
+          .isPositive()
+          .isFinite();
       // Sixteen threads can't run a 1 ms method more often than this.
-      assertThat(paddock(report, "spring-observe", "miss, " + mode)).isStrictlyBetween(0.0, 16_000.0);
+      assertThat(paddock(report, "spring-observe", "miss, " + mode))
+          .isStrictlyBetween(0.0, 16_000.0);
     }
   }
 

@@ -33,11 +33,26 @@ public final class CommitRevocations {
     default void onLateFence() {}
   }
 
+  private record Unawaited(Target cache) implements Target {
+    @Override
+    public @Nullable Pending fence(Collection<KeyRange> ranges) {
+      cache.fence(ranges);
+      return null;
+    }
+  }
+
   private final Map<Target, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
   private final Map<KeyRange, Predicate<KeyRange>> clears = new HashMap<>();
 
   CommitRevocations() {}
+
+  /** Fences now and again at the commit, and waits for neither. */
+  public static void inBackground(Target cache, List<KeyRange> ranges) {
+    Target unawaited = new Unawaited(cache);
+    unawaited.fence(ranges);
+    ranges.forEach(range -> add(unawaited, range));
+  }
 
   /** Adds an eviction to the calling thread's transaction, if that can change any row. */
   public static void add(Target cache, KeyRange range) {

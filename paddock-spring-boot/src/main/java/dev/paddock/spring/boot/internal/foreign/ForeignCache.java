@@ -160,20 +160,20 @@ public final class ForeignCache implements CommitRevocations.Target {
   public <T extends @Nullable Object> T change(@Nullable Object key, Supplier<T> write) {
     Bypass bypass = bypass();
     KeyRange range = bypass == null || bypass.revokes() ? range(key) : null;
-    if (range != null) {
+    if (range != null && bypass != null) {
+      CommitRevocations.inBackground(this, List.of(range));
+    } else if (range != null) {
       Writes.Pending fence = fence(List.of(range));
-      if (fence != null) {
-        Workers.awaitQuietly(
-            fence
-                .settled()
-                .thenRun(
-                    () -> {
-                      if (!fence.isDone()) {
-                        onLateFence();
-                      }
-                    }),
-            store().commandTimeout());
-      }
+      Workers.awaitQuietly(
+          fence
+              .settled()
+              .thenRun(
+                  () -> {
+                    if (!fence.isDone()) {
+                      onLateFence();
+                    }
+                  }),
+          store().commandTimeout());
       CommitRevocations.add(this, range);
     }
     return ForeignCaches.unobserved(write);
@@ -188,10 +188,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   @Override
-  public Writes.@Nullable Pending fence(Collection<KeyRange> ranges) {
-    Writes.Pending fence =
-        adopted.writes().fence(ranges, shared.revoker(), ExpectedPut.ownGrants());
-    return bypass() == null ? fence : null;
+  public Writes.Pending fence(Collection<KeyRange> ranges) {
+    return adopted.writes().fence(ranges, shared.revoker(), ExpectedPut.ownGrants());
   }
 
   @Override

@@ -375,6 +375,14 @@ final class TemplateKey<K, V> extends AsideKey<V> {
   }
 
   @Override
+  public void fenceInBackground(List<KeyRange> ranges) {
+    if (isWritingTransaction()) {
+      CacheTransaction.begin().onAsideChange();
+    }
+    CommitRevocations.inBackground(fence(), ranges);
+  }
+
+  @Override
   public boolean fenceWithoutReplay(List<KeyRange> ranges) {
     if (isWritingTransaction()) {
       CacheTransaction.begin().onAsideChange();

@@ -117,9 +117,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     Bypass bypass = bypass(range);
     if (bypass != null) {
       if (bypass.revokes()) {
-        Commit unawaited = new Commit(this, false);
-        unawaited.fence(List.of(inEngine(range)));
-        CommitRevocations.add(unawaited, inEngine(range));
+        CommitRevocations.inBackground(new Commit(this, false), List.of(inEngine(range)));
       }
       return call.proceed();
     }

@@ -1,0 +1,46 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.aside;
+
+import dev.paddock.CacheAside.ValueLoader;
+import dev.paddock.internal.aside.AsideKey.Timing;
+import dev.paddock.internal.claim.Observation;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One get without protection: the commands of hand-written code.
+ *
+ * @param observation null unless the call is measured
+ */
+record PlainRead<V, E extends Exception>(
+    AsideKey<V> key, ValueLoader<? extends V, E> loader, @Nullable Observation observation) {
+  @Nullable V get() throws E {
+    V value = observation == null ? hit() : observation.<V>read(this::hit);
+    if (value != null) {
+      return value;
+    }
+    key.checkTimeToLive();
+    Runnable end = observation == null ? () -> {} : observation.startLoad();
+    try {
+      value = loader.load();
+    } finally {
+      end.run();
+    }
+    AsideValue<V> result = key.storable(value);
+    if (result != null) {
+      // In a caller's own pipeline or MULTI, a further read would add a reply.
+      if (observation != null && key.timing() != Timing.UNKNOWN) {
+        observation.check(this::hit);
+      }
+      result.write();
+    }
+    return value;
+  }
+
+  private @Nullable V hit() {
+    V stored = key.read();
+    return key.isHit(stored) ? stored : null;
+  }
+}

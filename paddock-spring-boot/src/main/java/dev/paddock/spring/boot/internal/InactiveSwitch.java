@@ -1,0 +1,32 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import dev.paddock.spring.boot.PaddockSwitch;
+import dev.paddock.spring.boot.ProtectionMode;
+
+/** The switch of an application with {@code paddock.enabled=false}. */
+public final class InactiveSwitch implements PaddockSwitch {
+  @Override
+  public ProtectionMode get(String cache) {
+    return ProtectionMode.OFF;
+  }
+
+  @Override
+  public void set(String cache, ProtectionMode mode) {
+    reset();
+  }
+
+  @Override
+  public void setAll(ProtectionMode mode) {
+    reset();
+  }
+
+  @Override
+  public void reset() {
+    Logs.of(PaddockSwitch.class)
+        .warn("Protection cannot be switched, because paddock.enabled is false.");
+  }
+}
