@@ -144,7 +144,7 @@ final class AsideRead<V, E extends Exception> {
     }
     if (!load.isGranted()) {
       load.skip();
-      if (missed && key.reach == Reach.CALLER) {
+      if (missed && (key.reach == Reach.CALLER || key.bypass() != null)) {
         result.write();
       }
     } else if (load.changedItsKey()) {

@@ -250,8 +250,9 @@ final class ProtectionSwitchIT {
     own.awaitRuns(waiting.size());
     redis.resume();
     own.release();
-    holders.release();
     assertThat(waiting).extracting(CompletableFuture::join).containsOnly("own");
+    eventually(() -> keys("books::remote").size() == 1);
+    holders.release();
     assertThat(held).extracting(CompletableFuture::join).containsOnly("held");
     eventually(() -> keys("books::local").size() == 1);
     assertThat(log.getAll()).contains("Protection of all caches is switched to off");

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
@@ -71,9 +72,15 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
 
   @Override
   public Store open(OpenLoad load) {
-    return load.isGranted()
-        ? granted(load)
-        : immediately(held ? put -> ExpectedPut.replaceValue(id, put) : put -> {});
+    if (load.isGranted()) {
+      return granted(load);
+    }
+    if (held) {
+      return immediately(put -> ExpectedPut.replaceValue(id, put));
+    }
+    // A caller whose wait the switch has ended goes on as it would without Paddock.
+    boolean plain = reach == Reach.FLEET && Coordinator.of(engine).bypass() != null;
+    return immediately(plain ? Runnable::run : put -> {});
   }
 
   @Override
