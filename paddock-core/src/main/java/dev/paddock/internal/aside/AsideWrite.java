@@ -30,7 +30,11 @@ record AsideWrite<V>(AsideKey<V> key) {
   }
 
   private void change(@Nullable V value, boolean isPattern, Runnable command) {
-    if (key.hasEngine() && !isPattern) {
+    if (!key.hasEngine()) {
+      command.run();
+      return;
+    }
+    if (!isPattern) {
       OpenLoad.onChange(key.id());
     }
     KeyRange range = isPattern ? KeyRange.pattern(key.engineKey()) : KeyRange.key(key.engineKey());

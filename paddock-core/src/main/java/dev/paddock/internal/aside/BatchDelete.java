@@ -30,10 +30,11 @@ final class BatchDelete<V> {
   }
 
   void run() {
-    if (first.hasEngine()) {
+    boolean replayed = first.hasEngine();
+    if (replayed) {
       keys.forEach(key -> OpenLoad.onChange(key.id()));
+      replayed = !first.writesByHand(keys.stream().map(BatchDelete::range).toList());
     }
-    boolean replayed = !first.writesByHand(keys.stream().map(BatchDelete::range).toList());
     for (int from = 0; from < keys.size(); from += BATCH) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
       if (!replayed) {
