@@ -267,6 +267,17 @@ final class OutboxTransactionsIT {
     eventually(() -> cached("savepoint") == null);
   }
 
+  @Test
+  void deferredPut_isNotMistakenForTheFillThatFollowsIt() throws SQLException {
+    start("aware");
+    inTransaction(
+        status -> {
+          prices.replace("k", "put");
+          prices.find("k", "loaded");
+        });
+    eventually(() -> cached("k") != null);
+  }
+
   /** Spring sorts all callbacks whenever it lists them, and each deferred eviction is one. */
   @Test
   void deferredEvictions_doNotListTheTransactionsCallbacks() throws SQLException {

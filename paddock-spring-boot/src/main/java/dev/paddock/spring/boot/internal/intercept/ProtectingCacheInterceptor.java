@@ -232,7 +232,10 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     }
     Runnable update =
         () ->
-            change(cache, key, () -> WriteIntent.UPDATE.run(() -> super.doPut(cache, key, value)));
+            change(
+                cache,
+                key,
+                () -> WriteIntent.UPDATE.run(cache, () -> super.doPut(cache, key, value)));
     CallObserver calls = observer;
     if (calls == null) {
       update.run();
