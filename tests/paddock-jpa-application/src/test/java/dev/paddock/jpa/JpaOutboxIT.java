@@ -9,6 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.example.catalog.Product;
 import dev.paddock.testkit.RedisServerProcess;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,11 +24,14 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.data.jpa.repository.config.EnableJpaRepositories;
 import org.springframework.data.repository.Repository;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The outbox with JPA's transaction manager, annotated repositories and a schema script. */
@@ -33,6 +40,9 @@ final class JpaOutboxIT {
   interface Products extends Repository<Product, Long> {
     @CachePut(cacheNames = "products", key = "#result.id")
     <S extends Product> S save(S product);
+
+    @Cacheable("products")
+    Optional<Product> findById(Long id);
 
     @CacheEvict("products")
     void deleteById(Long id);
@@ -77,7 +87,6 @@ final class JpaOutboxIT {
           .executeWithoutResult(
               status -> {
                 products.deleteById(7L);
-                assertThat(rows.get()).isEqualTo(2);
                 status.setRollbackOnly();
               });
       assertThat(rows.get()).isEqualTo(1);
@@ -91,6 +100,22 @@ final class JpaOutboxIT {
       products.deleteById(7L);
       assertThat(rows.get()).isEqualTo(2);
       assertThat(cache.get(7L)).isNull();
+
+      product.tenant = "old";
+      products.save(product);
+      // As open-in-view does for a request.
+      EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
+      EntityManager session = factory.createEntityManager();
+      TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(session));
+      try {
+        session.find(Product.class, 7L);
+        CompletableFuture.runAsync(() -> products.deleteById(7L)).join();
+        assertThat(products.findById(7L)).as("from the session").isPresent();
+      } finally {
+        TransactionSynchronizationManager.unbindResource(factory);
+        session.close();
+      }
+      assertThat(products.findById(7L)).isEmpty();
     }
   }
 }

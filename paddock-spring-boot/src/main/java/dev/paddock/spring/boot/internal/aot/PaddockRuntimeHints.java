@@ -65,6 +65,23 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
             loader, FactoryStores.LETTUCE, type -> type.withField("configuration"));
     registerAdoption(hints, loader);
     registerProbes(hints, loader);
+    registerSessions(hints, loader);
+  }
+
+  /** How the outbox learns the age of a JPA session. */
+  private static void registerSessions(RuntimeHints hints, @Nullable ClassLoader loader) {
+    hints
+        .reflection()
+        .registerTypeIfPresent(
+            loader,
+            SpringInternals.JPA_FACTORY,
+            type -> type.withField("entityManagerInitializer"));
+    for (String name : List.of("EntityManagerHolder", "EntityManagerProxy")) {
+      hints
+          .reflection()
+          .registerTypeIfPresent(
+              loader, "org.springframework.orm.jpa." + name, MemberCategory.INVOKE_PUBLIC_METHODS);
+    }
   }
 
   /** What {@link Capabilities} and {@link Artifacts} look for. */
