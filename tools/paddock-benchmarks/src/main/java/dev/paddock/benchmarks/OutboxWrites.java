@@ -17,17 +17,20 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 
 /** The mean time to update a PostgreSQL row, commit and invalidate its key. */
 final class OutboxWrites {
-  private static final int ITEMS = 1000;
-  private static final int WARM_ROUNDS = 3;
+  static final int ITEMS = 1000;
+  static final int WARM_ROUNDS = 3;
+  static final String UPDATE = "UPDATE items SET version = version + 1 WHERE id = ?";
+  static final String EXTRA_INSERT = "INSERT INTO extra (payload) VALUES (?)";
 
   /** About the size of an outbox row's payload. */
-  private static final byte[] PAYLOAD = new byte[32];
+  static final byte[] PAYLOAD = new byte[32];
 
   private final DataSource pool;
   private final Connection connection;
@@ -52,10 +55,15 @@ final class OutboxWrites {
         Paddock paddock = PaddockReader.connect(LettuceRedis.connect(bench.server().uri()))) {
       pool.setDataSource(postgres.getPostgresDatabase());
       createTables(pool);
+      List<Line> lines = new ArrayList<>();
       try (Connection connection = pool.getConnection()) {
         connection.setAutoCommit(false);
-        return new OutboxWrites(pool, connection, paddock).compare(bench.scale());
+        OutboxWrites plainJava = new OutboxWrites(pool, connection, paddock);
+        lines.addAll(plainJava.compare(bench.scale()));
+        plainJava.setSynchronousCommit("on");
       }
+      lines.add(SpringOutboxWrites.measure(bench, pool));
+      return lines;
     } catch (SQLException e) {
       throw new BenchmarkException("PostgreSQL failed: " + e.getMessage(), e);
     }
@@ -132,7 +140,7 @@ final class OutboxWrites {
             millis,
             id -> {
               if (extraInsert) {
-                execute("INSERT INTO extra (payload) VALUES (?)", PAYLOAD);
+                execute(EXTRA_INSERT, PAYLOAD);
               }
               connection.commit();
               cache.invalidate(id);
@@ -145,7 +153,7 @@ final class OutboxWrites {
     int writes = 0;
     do {
       int id = writes++ % ITEMS;
-      execute("UPDATE items SET version = version + 1 WHERE id = ?", id);
+      execute(UPDATE, id);
       commit.andInvalidate(id);
     } while (System.nanoTime() - end < 0);
     return writes;

@@ -149,6 +149,7 @@ final class Rows {
   static final Row OUTBOX_UNFLUSHED =
       fixed(Figure.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
   static final Row OUTBOX_VS_NO_INSERT = fixed(Figure.OUTBOX, "write, vs no INSERT", "us", null);
+  static final Row OUTBOX_SPRING = fixed(Figure.OUTBOX, "write in Spring", "us", ratioAtMost(1.25));
 
   static final Row REDIS_MEMORY = fixed(Figure.MEMORY, "Redis per 100-byte entry", "B", null);
   static final Row HEAP_AFTER_LOADS =

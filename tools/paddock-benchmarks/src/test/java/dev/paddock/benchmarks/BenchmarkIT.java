@@ -243,7 +243,7 @@ final class BenchmarkIT {
     JsonNode report = measure(EnumSet.of(Figure.OUTBOX));
 
     assertThat(report.get("lines").values())
-        .hasSize(3)
+        .hasSize(4)
         .allSatisfy(line -> assertThat(line.get("ratio").asDouble()).isPositive().isFinite());
   }
 
