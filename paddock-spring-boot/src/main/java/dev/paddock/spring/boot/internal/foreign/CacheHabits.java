@@ -24,6 +24,7 @@ final class CacheHabits {
 
   private static final int SIGNAL_BYTES = 3 * Long.BYTES;
   private static final long LOCAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long PROMPT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long FAILING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
@@ -34,6 +35,8 @@ final class CacheHabits {
   private final AtomicBoolean warnedOfLocal = new AtomicBoolean();
   private final AtomicBoolean warnedOfKey = new AtomicBoolean();
   private volatile long localUntilNanos = System.nanoTime();
+  private volatile boolean storesLate;
+  private volatile long promptUntilNanos = System.nanoTime();
   private volatile long failingUntilNanos = System.nanoTime();
 
   CacheHabits(String name) {
@@ -81,6 +84,21 @@ final class CacheHabits {
   /** Whether waiting for another process has been in vain lately. */
   boolean seemsLocal() {
     return localUntilNanos - System.nanoTime() > 0;
+  }
+
+  /**
+   * Whether a value that is missing after a load is worth waiting for. More often it is another
+   * tenant's or has been evicted, so one wait in vain suspends these waits.
+   *
+   * @param outdated whether that load ended before the caller's miss
+   */
+  boolean mayStoreLate(boolean outdated) {
+    return (storesLate || !outdated) && promptUntilNanos - System.nanoTime() <= 0;
+  }
+
+  void onLateRead(boolean found) {
+    storesLate = found;
+    promptUntilNanos = System.nanoTime() + (found ? 0 : PROMPT_NANOS);
   }
 
   void onFailedRead() {

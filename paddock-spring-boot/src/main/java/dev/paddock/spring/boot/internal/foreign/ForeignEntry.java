@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -34,6 +35,9 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
    * Outlasts a waiter's longest poll, which would otherwise take the lease as if none had loaded.
    */
   private static final Duration SIGNAL_TIME = Duration.ofSeconds(2);
+
+  /** How long a put may take to become readable, as with an asynchronous client or a replica. */
+  private static final long LATE_PUT_MILLIS = 250;
 
   private final ForeignCache foreign;
   private final Object key;
@@ -98,6 +102,9 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     boolean outdated =
         reach == Reach.FLEET && !signalled && CacheHabits.millisOf(signal) <= missMillis;
     signalled = true;
+    if (found == null && foreign.habits().mayStoreLate(outdated)) {
+      found = awaitLatePut(outdated ? missMillis - CacheHabits.millisOf(signal) : 0);
+    }
     if (found == null && outdated) {
       return null;
     }
@@ -105,6 +112,29 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     alone = !remote || reach == Reach.PROCESS;
     reach = alone ? Reach.CALLER : Reach.PROCESS;
     return found;
+  }
+
+  /** Reads again at growing intervals, for a put that ended some time ago. */
+  private @Nullable Found<Object> awaitLatePut(long ageMillis) {
+    long leftNanos =
+        Math.min(
+            TimeUnit.MILLISECONDS.toNanos(LATE_PUT_MILLIS - ageMillis),
+            engine().configuration().maxWait().toNanos() - (System.nanoTime() - missNanos));
+    long pauseNanos = TimeUnit.MILLISECONDS.toNanos(8);
+    for (; leftNanos > 0 && !foreign.isFailing(); leftNanos -= pauseNanos, pauseNanos *= 2) {
+      try {
+        TimeUnit.NANOSECONDS.sleep(Math.min(pauseNanos, leftNanos));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return null;
+      }
+      Found<Object> found = readAgain();
+      if (found != null || leftNanos <= pauseNanos) {
+        foreign.habits().onLateRead(found != null);
+        return found;
+      }
+    }
+    return null;
   }
 
   @Override
