@@ -42,6 +42,17 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
     }
   }
 
+  /** The deleter of one put, whose revocation is not sent until {@link #send}. */
+  public interface JointPut extends Deleter {
+    /**
+     * Revokes and stores, in one round trip if the store allows that.
+     *
+     * @param ttlMillis 0 for no expiry
+     * @param set the application's own command, in case it does not
+     */
+    void send(KeyRange key, byte[] value, long ttlMillis, Runnable set);
+  }
+
   private static final Bypass NO_ENGINE = new Bypass(null, false);
 
   Reach reach = Reach.FLEET;
@@ -88,6 +99,11 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
 
   protected abstract Deleter deleter();
 
+  /** Returns null if a put has to revoke first, or if the application's own command revokes. */
+  protected @Nullable JointPut jointPut() {
+    return null;
+  }
+
   /** Starts some writes on a deleter that may join their first commands into one. */
   protected CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
     return writes.apply(deleter());
@@ -120,6 +136,11 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
 
   /** Whether the caller must not refresh early, because its load might be rolled back. */
   protected boolean isInTransaction() {
+    return false;
+  }
+
+  /** Whether the caller's transaction has changed the key, so that other values are older. */
+  protected boolean needsOwnLoad() {
     return false;
   }
 
@@ -211,12 +232,16 @@ public abstract class AsideKey<V> implements AppKey<V>, AppKey.Signals<V> {
 
   @Override
   public final @Nullable Found<V> decode(byte[] bytes) {
+    if (needsOwnLoad()) {
+      reach = Reach.CALLER;
+      return null;
+    }
     return isDirect() ? found(() -> deserialize(bytes)) : readAgain();
   }
 
   @Override
   public final @Nullable Found<V> readAgain() {
-    return found(() -> this.<@Nullable V>guarded(this::read));
+    return needsOwnLoad() ? null : found(() -> this.<@Nullable V>guarded(this::read));
   }
 
   private @Nullable Found<V> found(Supplier<@Nullable V> read) {

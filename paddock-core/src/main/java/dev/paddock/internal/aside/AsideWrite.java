@@ -6,6 +6,7 @@ package dev.paddock.internal.aside;
 
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.internal.client.OpenLoad;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** One put or delete: the application's own command, within the engine's order of writes. */
 record AsideWrite<V>(AsideKey<V> key) {
   void put(V value, @Nullable Duration timeToLive) {
-    change(value, false, () -> key.write(value, key.timeToLive(timeToLive)));
+    Duration effective = key.timeToLive(timeToLive);
+    change(new AsideValue<>(key, value, effective), false, () -> key.write(value, effective));
   }
 
   void delete() {
@@ -29,7 +31,7 @@ record AsideWrite<V>(AsideKey<V> key) {
     change(null, true, key::deleteMatching);
   }
 
-  private void change(@Nullable V value, boolean isPattern, Runnable command) {
+  private void change(@Nullable AsideValue<V> value, boolean isPattern, Runnable command) {
     if (!key.hasEngine()) {
       command.run();
       return;
@@ -42,20 +44,44 @@ record AsideWrite<V>(AsideKey<V> key) {
       command.run();
       return;
     }
+    byte[] bytes = value == null ? null : key.encode(value.value());
+    Change change = new Change(range, bytes, key.deleter(), OpenLoad.grants());
+    // A transaction may defer the application's own command until its commit.
+    if (key.isInTransaction()) {
+      run(change, this::start, command);
+    } else if (value == null || bytes == null) {
+      run(change, this::start, null);
+    } else {
+      put(change, bytes, value.timeToLive(), command);
+    }
+  }
+
+  private void put(Change change, byte[] bytes, @Nullable Duration timeToLive, Runnable set) {
+    // It would also revoke the lease of a load that puts its own key.
+    AsideKey.JointPut joint = change.own().isEmpty() ? key.jointPut() : null;
+    if (joint == null) {
+      run(change, this::start, set);
+      return;
+    }
+    long millis = RawValues.ttlMillis(RawValues.payload(new byte[0], timeToLive));
+    run(
+        new Change(change.range(), bytes, joint, List.of()),
+        Supplier::get,
+        () -> joint.send(change.range(), bytes, millis, set));
+  }
+
+  /** Without a command, the change's deleter removes the values. */
+  private void run(Change change, Writes.Sender sender, @Nullable Runnable command) {
     Writes.Command<RuntimeException> own =
-        () -> {
-          command.run();
-          return null;
-        };
-    byte[] bytes = value == null ? null : key.encode(value);
+        command == null
+            ? null
+            : () -> {
+              command.run();
+              return null;
+            };
     Coordinator.of(key.engine())
         .writes()
-        .run(
-            new Change(range, bytes, key.deleter(), OpenLoad.grants()),
-            this::start,
-            // A transaction may defer the application's own command until its commit.
-            value == null && !key.isInTransaction() ? null : own,
-            key.engine().configuration().returnWhenQueued());
+        .run(change, sender, own, key.engine().configuration().returnWhenQueued());
   }
 
   private CompletableFuture<?> start(Supplier<CompletableFuture<?>> step) {

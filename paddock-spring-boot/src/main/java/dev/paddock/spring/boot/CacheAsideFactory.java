@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot;
 
 import dev.paddock.CacheAside;
+import dev.paddock.spring.boot.internal.template.TemplateAsides;
 import org.springframework.data.redis.core.RedisTemplate;
 
 /**
@@ -31,4 +32,12 @@ public interface CacheAsideFactory {
    * @throws IllegalArgumentException if the name is empty or has control characters
    */
   <K, V> CacheAside<K, V> create(String name, RedisTemplate<K, V> template);
+
+  /**
+   * Returns a factory for unit tests. Its cache-asides make only the calls of hand-written code,
+   * such as {@code opsForValue().get} and {@code set}, so the template may be a mock.
+   */
+  static CacheAsideFactory passThrough() {
+    return TemplateAsides.plain(new PaddockProperties());
+  }
 }

@@ -180,8 +180,8 @@ public final class PaddockAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean(CacheAsideFactory.class)
-  TemplateAsides paddockCacheAsideFactory(Protection protection) {
-    return new TemplateAsides(protection.adoption(), protection::captureTrace);
+  TemplateAsides paddockCacheAsideFactory(Protection protection, PaddockProperties properties) {
+    return new TemplateAsides(protection.adoption(), properties, protection::captureTrace);
   }
 
   @Bean

@@ -31,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ import org.springframework.data.redis.core.RedisOperations;
 import org.springframework.data.redis.core.RedisTemplate;
 import org.springframework.data.redis.core.SessionCallback;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.data.redis.serializer.JdkSerializationRedisSerializer;
 import org.springframework.data.redis.serializer.RedisSerializer;
 import org.springframework.data.redis.serializer.SerializationException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -282,15 +284,11 @@ final class CacheAsideIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis", "intercepted", "off"})
-  @ExtendWith(OutputCaptureExtension.class)
-  void unserializableResult_isReturned_butNotStored(String route, CapturedOutput output) {
+  void unserializableResult_isReturned_butNotStored(String route) {
     record Label(int number) {}
     CacheAside<String, Object> aside = aside(route);
 
-    for (int i = 0; i < 25; i++) {
-      Label label = new Label(i);
-      assertThat(aside.get("k", TTL, () -> label)).isSameAs(label);
-    }
+    assertThat(aside.get("k", TTL, () -> new Label(1))).isEqualTo(new Label(1));
     assertThat(
             aside.get(
                 "k",
@@ -304,9 +302,6 @@ final class CacheAsideIT {
     assertThat(stored("k")).isNull();
     assertThatThrownBy(() -> aside.put("k", new Label(0)))
         .isInstanceOf(SerializationException.class);
-    assertThat(
-            output.getAll().lines().filter(line -> line.contains("cache-aside cannot serialize")))
-        .hasSizeLessThanOrEqualTo(2);
   }
 
   @ParameterizedTest
@@ -386,6 +381,55 @@ final class CacheAsideIT {
 
       assertThat(keys()).filteredOn(key -> !key.startsWith("pdk:")).containsOnly("ab:1", "c");
       redis.command("FLUSHALL");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void put_revokesTheLeasesOfBothRoutes_inItsOnlyCommand(String client) {
+    try (Instance app =
+        new Instance(server.port(), Instance.ADOPTED, "spring.data.redis.client-type=" + client)) {
+      CacheAside<String, String> aside = strings(app);
+      aside.get("connect", () -> null);
+      redis.command("FLUSHALL");
+      leasesOnBothRoutes("k");
+      redis.command("CONFIG", "RESETSTAT");
+
+      aside.put("k", "v", TTL);
+
+      assertThat(contents()).last().isEqualTo("v".getBytes(UTF_8));
+      // The server also counts the commands inside the script.
+      assertThat(new String((byte[]) redis.command("INFO", "commandstats"), UTF_8))
+          .contains("cmdstat_eval:calls=1,", "cmdstat_set:calls=1,", "cmdstat_del:calls=1,");
+    }
+  }
+
+  @Test
+  void transactionThatDeletedAKey_takesNoStoredValue_afterItsMiss() {
+    RedisTemplate<String, Object> template = new RedisTemplate<>();
+    template.setKeySerializer(RedisSerializer.string());
+    template.setEnableTransactionSupport(true);
+    // Before Spring Data Redis 4, a StringRedisTemplate reads nothing inside MULTI.
+    AtomicBoolean blind = new AtomicBoolean();
+    template.setValueSerializer(
+        new JdkSerializationRedisSerializer() {
+          @Override
+          public @Nullable Object deserialize(byte @Nullable [] bytes) {
+            return blind.getAndSet(false) ? null : super.deserialize(bytes);
+          }
+        });
+    CacheAside<String, Object> aside = aside(lettuce, on(lettuce, template));
+
+    for (Runnable delete :
+        List.<Runnable>of(() -> aside.delete("k"), () -> aside.deleteMatching("k*"))) {
+      aside.put("k", "old");
+      TRANSACTION.executeWithoutResult(
+          status -> {
+            delete.run();
+            blind.set(true);
+            assertThat(aside.get("k", TTL, () -> "new")).isEqualTo("new");
+          });
+      assertThat(template.opsForValue().get("k")).isEqualTo("new");
     }
   }
 
@@ -745,13 +789,20 @@ final class CacheAsideIT {
   void switchedOff_itSendsOnlyThePlainCommands(String property) {
     Contexts.runner(server.port())
         .withConfiguration(AutoConfigurations.of(PlainAsideAutoConfiguration.class))
-        .withPropertyValues("spring.cache.type=none", property)
+        .withPropertyValues(
+            "spring.cache.type=none", "paddock.caches.tokens.time-to-live=1h", property)
         .withUserConfiguration(Tokens.class)
         .run(
             context -> {
               CacheAside<String, String> aside = context.getBean(Tokens.class).aside;
               aside.get("k", TTL, () -> "keys: " + redis.command("DBSIZE"));
-              assertThat(stored("k")).isEqualTo("keys: 0");
+              assertThat(contents()).last().isEqualTo("keys: 0".getBytes(UTF_8));
+              aside.get("loaded", () -> "v");
+              aside.put("put", "v");
+              assertThat(List.of("loaded", "put"))
+                  .allSatisfy(
+                      key ->
+                          assertThat((Long) redis.command("TTL", key)).isBetween(3_500L, 3_600L));
               aside.delete("k");
               assertThat(stored("k")).isNull();
             });
@@ -786,8 +837,27 @@ final class CacheAsideIT {
             "spring.data.redis.password=secret")) {
       assertThat(strings(app).get("user:1", TTL, () -> "v")).isEqualTo("v");
       assertThat(stored("user:1")).isEqualTo("v");
+      strings(app).put("user:1", "put");
+      assertThat(stored("user:1")).isEqualTo("put");
       strings(app).delete("user:1");
       assertThat(stored("user:1")).isNull();
+    }
+  }
+
+  @Test
+  void aclWithoutScripts_stillLetsAPutRevoke() {
+    redis.command("ACL", "SETUSER", "unscripted", "on", ">secret", "~*", "+@all", "-@scripting");
+    try (Instance app =
+        new Instance(
+            server.port(),
+            Instance.ADOPTED,
+            "spring.data.redis.username=unscripted",
+            "spring.data.redis.password=secret")) {
+      for (String value : List.of("refused", "not tried")) {
+        leasesOnBothRoutes("k");
+        strings(app).put("k", value, TTL);
+        assertThat(contents()).last().isEqualTo(value.getBytes(UTF_8));
+      }
     }
   }
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.CacheAside;
+import dev.paddock.Codec;
 import dev.paddock.Codecs;
 import dev.paddock.ValuePolicy;
 import dev.paddock.testkit.InMemoryPaddock;
@@ -15,6 +16,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +81,37 @@ final class ValuePolicyTest {
     assertThatThrownBy(() -> TEXT.timeToLive(Duration.ZERO)).hasMessageContaining("at least 1 ms");
     assertThatThrownBy(() -> TEXT.timeToLiveFrom(value -> null).timeToLiveOf("v"))
         .hasMessageContaining("timeToLiveFrom returned null");
+  }
+
+  @Test
+  void unserializableResults_areReturned_withFewWarnings() {
+    record Label(int number) {}
+    Codec<Label> failing =
+        new Codec<>() {
+          @Override
+          public byte[] encode(Label label) {
+            throw new IllegalArgumentException("no serializer");
+          }
+
+          @Override
+          public Label decode(byte[] bytes) {
+            throw new IllegalArgumentException("no serializer");
+          }
+        };
+    List<String> logged = new CopyOnWriteArrayList<>();
+    Logger logger = Logger.getLogger("dev.paddock");
+    logger.setFilter(line -> logged.add(line.getMessage()));
+    try (InMemoryPaddock fleet = InMemoryPaddock.create()) {
+      CacheAside<String, Label> aside = fleet.paddock().cacheAside("a", failing).build();
+      for (int i = 0; i < 25; i++) {
+        Label label = new Label(i);
+        assertThat(aside.get("k", () -> label)).isSameAs(label);
+      }
+    } finally {
+      logger.setFilter(null);
+    }
+
+    assertThat(logged).filteredOn(line -> line.contains(Label.class.getName())).hasSize(2);
   }
 
   @Test

@@ -7,17 +7,20 @@ package dev.paddock.spring.boot.internal.template;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.internal.InactiveSwitch;
-import dev.paddock.spring.boot.internal.load.CallTrace;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.PropertyBinding;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
 
 /**
  * Lets an application that injects a {@link CacheAsideFactory} or {@link PaddockSwitch} start with
- * Paddock switched off.
+ * Paddock switched off, or in a {@code @DataRedisTest}.
  */
 @AutoConfiguration(afterName = "dev.paddock.spring.boot.PaddockAutoConfiguration")
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
@@ -31,7 +34,15 @@ public final class PlainAsideAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  CacheAsideFactory paddockPlainCacheAsideFactory() {
-    return new TemplateAsides(null, () -> CallTrace.NONE);
+  CacheAsideFactory paddockPlainCacheAsideFactory(Environment environment) {
+    try {
+      return TemplateAsides.plain(PropertyBinding.bind(environment));
+    } catch (BindException e) {
+      // Switching Paddock off must get an application started, whatever its other properties.
+      Logs.of(PlainAsideAutoConfiguration.class)
+          .warn(
+              "No time-to-live property applies to a cache-aside until you correct " + e.getName());
+      return CacheAsideFactory.passThrough();
+    }
   }
 }

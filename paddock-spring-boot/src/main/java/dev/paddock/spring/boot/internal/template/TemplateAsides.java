@@ -9,9 +9,12 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheAside;
 import dev.paddock.internal.aside.AsideFront;
 import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.load.CallTrace;
 import dev.paddock.spring.boot.internal.writer.Adoption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -33,6 +36,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   /** Null if Paddock is switched off. */
   private final @Nullable Adoption adoption;
 
+  private final PaddockProperties properties;
   private final Supplier<CallTrace> traces;
 
   /** Opening an engine looks up beans, so it waits until they exist, or for the first call. */
@@ -42,9 +46,16 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   private record Declared(String name, RedisTemplate<?, ?> template) {}
 
-  public TemplateAsides(@Nullable Adoption adoption, Supplier<CallTrace> traces) {
+  public TemplateAsides(
+      @Nullable Adoption adoption, PaddockProperties properties, Supplier<CallTrace> traces) {
+    this.properties = properties;
     this.traces = traces;
     this.adoption = adoption;
+  }
+
+  /** Returns a factory whose cache-asides send only their templates' plain commands. */
+  public static TemplateAsides plain(PaddockProperties properties) {
+    return new TemplateAsides(null, properties, () -> CallTrace.NONE);
   }
 
   @Override
@@ -57,16 +68,20 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     if (!started && declared.size() < MAX_AT_STARTUP) {
       declared.add(new Declared(name, template));
     }
-    return new AsideFront<>(key -> keyOf(name, template, key));
+    Duration configured = new AdoptedOptions(name, properties).timeToLive();
+    Duration ttl =
+        configured == null || configured.compareTo(Duration.ofMillis(1)) < 0 ? null : configured;
+    return new AsideFront<>(key -> keyOf(name, ttl, template, key));
   }
 
-  private <K, V> TemplateKey<K, V> keyOf(String name, RedisTemplate<K, V> given, K key) {
+  private <K, V> TemplateKey<K, V> keyOf(
+      String name, @Nullable Duration ttl, RedisTemplate<K, V> given, K key) {
     if (adoption == null) {
-      return new TemplateKey<>(given, false, null, name, key, traces);
+      return new TemplateKey<>(given, false, null, name, ttl, key, traces);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(given);
     boolean plain = adoption.interception().isPlain(template, INDIRECT);
-    return new TemplateKey<>(template, plain, storeOf(template), name, key, traces);
+    return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traces);
   }
 
   /** Asked for each call, because applications replace and restart their factories. */

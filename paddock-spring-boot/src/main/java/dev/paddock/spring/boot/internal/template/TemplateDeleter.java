@@ -17,7 +17,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Deletes a cache-aside's keys and lease records through its template's connection factory. */
-final class TemplateDeleter extends KeyDeleter {
+class TemplateDeleter extends KeyDeleter {
   private final boolean direct;
   private final List<byte[]> collected = new ArrayList<>();
   private final CompletableFuture<Boolean> sent = new CompletableFuture<>();

@@ -55,9 +55,11 @@ final class TemplateKey<K, V> extends AsideKey<V> {
   private final @Nullable AdoptedStore store;
   private final @Nullable AdoptedCache cache;
   private final K key;
-  private final byte[] bytes;
+  private final @Nullable Duration configuredTtl;
   private final boolean direct;
   private final Supplier<CallTrace> traces;
+  private byte @Nullable [] bytes;
+  private boolean changed;
   private @Nullable Caller caller;
   private @Nullable RuntimeException outage;
 
@@ -66,6 +68,7 @@ final class TemplateKey<K, V> extends AsideKey<V> {
       boolean standard,
       @Nullable AdoptedStore store,
       String name,
+      @Nullable Duration configuredTtl,
       K key,
       Supplier<CallTrace> traces) {
     this.traces = traces;
@@ -73,8 +76,16 @@ final class TemplateKey<K, V> extends AsideKey<V> {
     this.store = store;
     this.cache = store == null ? null : store.aside(name);
     this.key = key;
-    this.bytes = serialize(template.getKeySerializer(), key, "key");
+    this.configuredTtl = configuredTtl;
     this.direct = standard && store != null && store.route().isPlain();
+  }
+
+  /** Not needed for plain commands, which also work on a mock that has no serializers. */
+  private byte[] bytes() {
+    if (bytes == null) {
+      bytes = serialize(template.getKeySerializer(), key, "key");
+    }
+    return bytes;
   }
 
   /** The holder of the connection to which a session or a transaction has bound this thread. */
@@ -136,7 +147,7 @@ final class TemplateKey<K, V> extends AsideKey<V> {
 
   @Override
   public byte[] engineKey() {
-    return (direct ? Placement.DIRECT : Placement.SIGNALLED).engineKey(bytes);
+    return (direct ? Placement.DIRECT : Placement.SIGNALLED).engineKey(bytes());
   }
 
   @Override
@@ -164,7 +175,7 @@ final class TemplateKey<K, V> extends AsideKey<V> {
 
   @Override
   public void checkType() {
-    RedisCallback<byte @Nullable []> get = connection -> connection.stringCommands().get(bytes);
+    RedisCallback<byte @Nullable []> get = connection -> connection.stringCommands().get(bytes());
     var unused = ofString(() -> template.execute(get));
   }
 
@@ -174,7 +185,7 @@ final class TemplateKey<K, V> extends AsideKey<V> {
     } catch (DataAccessException e) {
       String reply = NestedExceptionUtils.getMostSpecificCause(e).getMessage();
       throw reply != null && reply.startsWith("WRONGTYPE")
-          ? AsideKey.wrongType(StoreKey.of(bytes), e)
+          ? AsideKey.wrongType(StoreKey.of(bytes()), e)
           : e;
     }
   }
@@ -219,12 +230,18 @@ final class TemplateKey<K, V> extends AsideKey<V> {
 
   @Override
   public void deleteMatching() {
-    new TemplateSweep(template, bytes).run(() -> isManaged(holder()));
+    new TemplateSweep(template, bytes()).run(() -> isManaged(holder()));
   }
 
   @Override
   public Deleter deleter() {
     return fence().deleter();
+  }
+
+  /** The two leases are in different slots, and some clients send scripts to replicas. */
+  @Override
+  public @Nullable JointPut jointPut() {
+    return direct && store().readsOnePrimary() ? new TemplatePut(store(), template) : null;
   }
 
   @Override
@@ -241,11 +258,11 @@ final class TemplateKey<K, V> extends AsideKey<V> {
     Circuit circuit =
         requireNonNull(cache)
             .coordinator()
-            .circuit(bytes, direct ? store().shardOf(bytes) : ROUTED);
+            .circuit(bytes(), direct ? store().shardOf(bytes()) : ROUTED);
     Supplier<T> reply;
     try {
       reply =
-          new GuardedRead(direct ? circuit : null, true, store().route(), bytes, () -> {})
+          new GuardedRead(direct ? circuit : null, true, store().route(), bytes(), () -> {})
               .get(() -> unlessOutage(read));
     } catch (DataAccessException e) {
       if (Thread.currentThread().isInterrupted()) {
@@ -324,11 +341,11 @@ final class TemplateKey<K, V> extends AsideKey<V> {
   @Override
   public @Nullable Duration timeToLive(@Nullable Duration requested) {
     if (cache == null) {
-      return requested;
+      return requested == null ? configuredTtl : requested;
     }
     return requested == null
-        ? cache.timeToLive(bytes, null)
-        : cache.coordinator().withJitter(bytes, requested);
+        ? cache.timeToLive(bytes(), null)
+        : cache.coordinator().withJitter(bytes(), requested);
   }
 
   @Override
@@ -371,7 +388,13 @@ final class TemplateKey<K, V> extends AsideKey<V> {
 
   @Override
   public boolean displacesOtherLoads() {
-    return CommitRevocations.fenceNow(engine(), engineKey());
+    changed = CommitRevocations.fenceNow(engine(), engineKey());
+    return changed;
+  }
+
+  @Override
+  public boolean needsOwnLoad() {
+    return changed;
   }
 
   @Override
