@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -841,6 +842,35 @@ final class CacheAsideIT {
       assertThat(stored("user:1")).isEqualTo("put");
       strings(app).delete("user:1");
       assertThat(stored("user:1")).isNull();
+    }
+  }
+
+  /** Jedis drops a connection that is closed twice, and reconnects without AUTH and SELECT. */
+  @ParameterizedTest
+  @CsvSource({"jedis,+scan", "jedis,-scan", "lettuce,-scan"})
+  void deleteMatching_leavesPooledConnectionsOnTheirDatabase(String client, String rule) {
+    redis.command("ACL", "SETUSER", "sweeper", "on", ">secret", "~*", "&*", "+@all", rule);
+    try (Instance app =
+        new Instance(
+            server.port(),
+            Instance.ADOPTED,
+            "spring.data.redis.client-type=" + client,
+            "spring.data.redis.database=1",
+            "spring.data.redis.username=sweeper",
+            "spring.data.redis.password=secret",
+            "paddock.caches.off.enabled=false")) {
+      StringRedisTemplate template = on(app, new StringRedisTemplate());
+      for (String name : List.of("users", "off")) {
+        CacheAside<String, String> aside =
+            app.context.getBean(CacheAsideFactory.class).create(name, template);
+        template.opsForValue().set("a:1", "v");
+
+        aside.deleteMatching("a:*");
+
+        assertThat(template.hasKey("a:1")).isFalse();
+        template.opsForValue().set("later", "v");
+        assertThat(keys()).as("database 0").isEmpty();
+      }
     }
   }
 

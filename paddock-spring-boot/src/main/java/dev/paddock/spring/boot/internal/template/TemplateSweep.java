@@ -4,22 +4,19 @@
  */
 package dev.paddock.spring.boot.internal.template;
 
-import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.claim.Deleter.Sweep;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.data.redis.connection.RedisConnection;
-import org.springframework.data.redis.core.Cursor;
 import org.springframework.data.redis.core.RedisCallback;
 import org.springframework.data.redis.core.RedisTemplate;
-import org.springframework.data.redis.core.ScanOptions;
 
 /** Deletes the keys that match a pattern on a template's own connection. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -48,28 +45,24 @@ record TemplateSweep(RedisTemplate<?, ?> template, byte[] pattern) {
   }
 
   private void sweep(RedisConnection lister, RedisConnection deleter) {
-    ScanOptions scan = ScanOptions.scanOptions().count(FactoryDeleter.BATCH).match(pattern).build();
-    try (Cursor<byte[]> keys = lister.keyCommands().scan(scan)) {
-      delete(keys, deleter);
+    Iterator<byte[]> keys;
+    try {
+      keys = FactoryDeleter.list(lister, pattern, FactoryDeleter.BATCH);
     } catch (DataAccessException e) {
       if (FactoryRoute.isOutage(e)) {
         throw e;
       }
-      // Jedis refuses SCAN on a cluster.
-      delete(requireNonNull(lister.keyCommands().keys(pattern)).iterator(), deleter);
+      // Jedis refuses SCAN on a cluster, and so may an ACL.
+      keys = FactoryDeleter.list(lister, pattern, 0);
     }
-  }
-
-  private static void delete(Iterator<byte[]> keys, RedisConnection connection) {
-    while (keys.hasNext()) {
-      List<byte[]> found = new ArrayList<>();
-      while (keys.hasNext() && found.size() < FactoryDeleter.BATCH) {
-        found.add(keys.next());
-      }
-      List<byte[]> due = AsideKey.withoutOwn(found);
-      if (!due.isEmpty()) {
-        connection.keyCommands().del(due.toArray(byte[][]::new));
-      }
-    }
+    FactoryDeleter.sweep(
+        keys,
+        deleter,
+        new Sweep() {
+          @Override
+          public List<byte[]> beginBatch(List<byte[]> found) {
+            return AsideKey.withoutOwn(found);
+          }
+        });
   }
 }

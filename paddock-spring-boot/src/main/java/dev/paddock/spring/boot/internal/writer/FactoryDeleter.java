@@ -16,10 +16,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ReactiveKeyCommands;
-import org.springframework.data.redis.connection.RedisKeyCommands;
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.core.ScanOptions;
 import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Flux;
@@ -69,31 +68,54 @@ public class FactoryDeleter extends KeyDeleter {
 
   public static CompletionStage<?> sweep(
       FactoryRoute route, byte[] pattern, int scan, Sweep sweep, IntConsumer deleted) {
-    ScanOptions options =
-        scan == 0 ? null : ScanOptions.scanOptions().count(scan).match(pattern).build();
     return route
         .sendSweep(
-            connection -> sweep(connection.keyCommands(), pattern, options, sweep),
-            () -> connection -> Reactive.sweep(connection.keyCommands(), pattern, options, sweep))
+            connection -> sweep(list(connection, pattern, scan), connection, sweep),
+            () ->
+                connection ->
+                    Reactive.sweep(
+                        connection.keyCommands(), pattern, options(pattern, scan), sweep))
         .thenAccept(count -> deleted.accept(count.intValue()));
   }
 
-  private static Long sweep(
-      RedisKeyCommands redis, byte[] pattern, @Nullable ScanOptions scan, Sweep sweep) {
+  private static @Nullable ScanOptions options(byte[] pattern, int scan) {
+    return scan == 0 ? null : ScanOptions.scanOptions().count(scan).match(pattern).build();
+  }
+
+  /**
+   * Lists keys by SCAN, or by KEYS if the batch size is 0.
+   *
+   * <p>Closing Spring's cursor closes its connection, and so does a refusal. A pooled Jedis that is
+   * closed twice reconnects without AUTH and SELECT, so the cursor stays open, and is not used
+   * until Redis has accepted a SCAN.
+   */
+  public static Iterator<byte[]> list(RedisConnection connection, byte[] pattern, int scan) {
+    ScanOptions options = options(pattern, scan);
+    if (options == null) {
+      return requireNonNull(connection.keyCommands().keys(pattern)).iterator();
+    }
+    Object client = connection.getNativeConnection();
+    if (client != null && client.getClass().getName().equals("redis.clients.jedis.Jedis")) {
+      connection.execute("SCAN", new byte[] {'0'});
+    }
+    return connection.keyCommands().scan(options);
+  }
+
+  /** Deletes keys in batches, and returns how many existed unless the replies are deferred. */
+  public static Long sweep(Iterator<byte[]> keys, RedisConnection connection, Sweep sweep) {
     long count = 0;
-    try (Stream<byte[]> keys =
-        scan == null ? requireNonNull(redis.keys(pattern)).stream() : redis.scan(scan).stream()) {
-      for (Iterator<byte[]> all = keys.iterator(); all.hasNext(); ) {
-        List<byte[]> found = new ArrayList<>();
-        while (all.hasNext() && found.size() < BATCH) {
-          found.add(all.next());
-        }
-        List<byte[]> due = sweep.beginBatch(found);
-        try {
-          count += due.isEmpty() ? 0 : requireNonNull(redis.del(due.toArray(byte[][]::new)));
-        } finally {
-          sweep.endBatch();
-        }
+    while (keys.hasNext()) {
+      List<byte[]> found = new ArrayList<>();
+      while (keys.hasNext() && found.size() < BATCH) {
+        found.add(keys.next());
+      }
+      List<byte[]> due = sweep.beginBatch(found);
+      try {
+        Long deleted =
+            due.isEmpty() ? null : connection.keyCommands().del(due.toArray(byte[][]::new));
+        count += deleted == null ? 0 : deleted;
+      } finally {
+        sweep.endBatch();
       }
     }
     return count;
