@@ -47,6 +47,7 @@ final class AdoptedRefreshes implements Refreshes {
   private final String name;
   private final RunningRefreshes running;
   private final RefreshSchedule schedule;
+  private final SelfReads selfReads = new SelfReads();
   private final Requests requests;
 
   /** Per method, the hits in transactions that remain until the warning. */
@@ -63,13 +64,8 @@ final class AdoptedRefreshes implements Refreshes {
 
   @Override
   public boolean isDue(byte[] key, @Nullable Object method, boolean inTransaction) {
-    Object reader = Objects.requireNonNullElse(method, ANY_METHOD);
     KeyState state = schedule.key(key);
-    Object refresher = state.refresher;
-    if (refresher != null && !refresher.equals(reader)) {
-      state.readByAnother = true;
-    }
-    warnIfAlwaysInTransaction(reader, inTransaction);
+    warnIfAlwaysInTransaction(Objects.requireNonNullElse(method, ANY_METHOD), inTransaction);
     return schedule.onHit(state) && !inTransaction && running.hasRoom() && schedule.take(state);
   }
 
@@ -116,7 +112,7 @@ final class AdoptedRefreshes implements Refreshes {
             .whenComplete(
                 (found, failure) -> {
                   if (found instanceof Grant grant) {
-                    refresh.begin(claimant);
+                    refresh.begin();
                     if (!answer.complete(grant)) {
                       var ignored = grant.giveUp();
                     }
@@ -148,9 +144,23 @@ final class AdoptedRefreshes implements Refreshes {
   GrantObserver onMiss(byte[] key) {
     KeyState state = schedule.key(key);
     schedule.forget(state);
-    return (stored, timeToLive, loadNanos) -> {
-      if (stored) {
-        schedule.onStored(state, nanos(timeToLive), loadNanos);
+    return new GrantObserver() {
+      private volatile boolean loaded;
+
+      @Override
+      public boolean accepts(byte[] bytes) {
+        loaded = true;
+        return true;
+      }
+
+      @Override
+      public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+        if (loaded) {
+          selfReads.onMiss(state, loadNanos);
+        }
+        if (stored) {
+          schedule.onStored(state, nanos(timeToLive), loadNanos);
+        }
       }
     };
   }
@@ -160,6 +170,7 @@ final class AdoptedRefreshes implements Refreshes {
     private final byte[] hit;
     private final boolean blocking;
     private final long startNanos = env.nanoTime();
+    private volatile long grantedNanos;
 
     Refresh(KeyState state, byte[] hit, boolean blocking) {
       this.blocking = blocking;
@@ -172,25 +183,27 @@ final class AdoptedRefreshes implements Refreshes {
       return !blocking && env.nanoTime() - startNanos > maxLoadNanos;
     }
 
-    void begin(Claimant claimant) {
+    void begin() {
+      grantedNanos = env.nanoTime();
+      selfReads.onRoundTrip(grantedNanos - startNanos);
       schedule.onGranted(state);
-      state.readByAnother = false;
-      state.refresher = Objects.requireNonNullElse(claimant.method(), ANY_METHOD);
+      state.refreshing = true;
     }
 
-    /**
-     * The method may have got its result from the cache itself, through another method on another
-     * thread. Storing that again would keep the value alive forever.
-     */
     @Override
     public boolean accepts(byte[] bytes) {
-      return !state.readByAnother || !Arrays.equals(bytes, hit);
+      long now = env.nanoTime();
+      if (Arrays.equals(bytes, hit) && selfReads.suspects(state, now - grantedNanos, now)) {
+        return false;
+      }
+      state.doomed = null;
+      return true;
     }
 
     @Override
     public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
       running.remove(this);
-      state.refresher = null;
+      state.refreshing = false;
       if (stored) {
         schedule.onStored(state, nanos(timeToLive), loadNanos);
       } else {

@@ -40,11 +40,14 @@ final class KeysInUse {
     volatile long loadNanos;
     volatile int failures;
 
-    /** The method that is refreshing the key in this process, if any. */
-    volatile @Nullable Object refresher;
+    /** Whether this process is refreshing the key. */
+    volatile boolean refreshing;
 
-    /** Whether another method has had a hit during that refresh. */
-    volatile boolean readByAnother;
+    /** How long its last load after a miss took in this process; 0 if there was none. */
+    volatile long missNanos;
+
+    /** A value that a refresh seems to have read from the cache, and that has to expire. */
+    volatile @Nullable Sighting doomed;
 
     private KeyState(long hash, long nowNanos, long checkNanos) {
       this.hash = hash;
@@ -93,7 +96,7 @@ final class KeysInUse {
 
   /** A key that has had no hit since it became due is no longer in use. */
   private static int worth(KeyState key, long nowNanos) {
-    if (key.refresher != null) {
+    if (key.refreshing) {
       return HOT + 1;
     }
     long overdue = nowNanos - key.checkNanos.get();

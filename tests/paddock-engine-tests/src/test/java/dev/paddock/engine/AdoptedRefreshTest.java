@@ -374,17 +374,88 @@ final class AdoptedRefreshTest {
     assertThat(requests).isEqualTo(1);
   }
 
+  private Fill fillAfter(AdoptedNode node, Grant grant, Duration load, String value) {
+    fleet.advance(load);
+    return node.await(grant.fill(bytes(value), TTL));
+  }
+
+  /** Hits until the node is granted a refresh. */
+  private Grant refresh(AdoptedNode node, String key) {
+    for (; ; fleet.advance(STEP)) {
+      assertThat(stored(key)).isNotNull();
+      Grant grant = hit(node, key);
+      if (grant != null) {
+        return grant;
+      }
+    }
+  }
+
   @Test
-  void refreshThatMayHaveReadItsOwnKey_doesNotRenewTheSameBytes() {
+  void hitOfASecondMethod_duringARefreshOfUnchangedData_changesNothing() {
     AdoptedNode a = at(0.5, "a");
-    age(a, "k", 3_000);
-    Grant refresh = hit(a, "k");
+    fillAfter(a, a.grant("k"), LOAD, "old");
+    Grant refresh = refresh(a, "k");
 
-    assertThat(a.coordinator.refreshes().isDue(bytes("k"), "an inner method", false)).isFalse();
+    assertThat(a.coordinator.refreshes().isDue(bytes("k"), "another method", false)).isFalse();
 
-    assertThat(a.await(refresh.fill(bytes("old"), TTL))).isEqualTo(Fill.SKIPPED);
-    fleet.advance(Duration.ofSeconds(4));
-    assertThat(stored("k")).isNull();
+    assertThat(fillAfter(a, refresh, LOAD.dividedBy(3), "old")).isEqualTo(Fill.STORED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"k", "another key"})
+  void unchangedBytes_farQuickerThanAMiss_doNotRenewTheValue(String missed) {
+    AdoptedNode a = at(0.1, "a");
+    fillAfter(a, a.grant(missed), LOAD, "old");
+    set("k", TTL.toMillis());
+
+    assertThat(fillAfter(a, refresh(a, "k"), LOAD.dividedBy(10), "old")).isEqualTo(Fill.SKIPPED);
+    assertThat(fillAfter(a, refresh(a, "k"), LOAD, "old"))
+        .as("one slow read of the cache proves nothing")
+        .isEqualTo(Fill.SKIPPED);
+    assertThat(fillAfter(a, refresh(a, "k"), Duration.ZERO, "new")).isEqualTo(Fill.STORED);
+    assertThat(fillAfter(a, refresh(a, "k"), LOAD, "new")).isEqualTo(Fill.STORED);
+  }
+
+  @Test
+  void missWhoseLoaderSetsTheKeyItself_isMeasured_andAQuickLoadOfAnotherKeyDoesNotHideIt() {
+    AdoptedNode a = at(0.5, "a");
+    fillAfter(a, a.grant("quick"), Duration.ZERO, "v");
+    Grant miss = a.grant("k");
+    set("k", TTL.toMillis());
+    fillAfter(a, miss, LOAD, "old");
+
+    assertThat(fillAfter(a, refresh(a, "k"), LOAD.dividedBy(10), "old")).isEqualTo(Fill.SKIPPED);
+  }
+
+  @Test
+  void missThatFails_isNoMeasurement() {
+    AdoptedNode a = at(0.5, "a");
+    Grant miss = a.grant("k");
+    fleet.advance(Duration.ofSeconds(5));
+    a.await(miss.fail(new IllegalStateException("timed out")));
+    set("k", TTL.toMillis());
+
+    assertThat(fillAfter(a, refresh(a, "k"), LOAD, "old")).isEqualTo(Fill.STORED);
+  }
+
+  @Test
+  void falseAlarm_costsOneMiss_whichGivesANewMeasurement() {
+    AdoptedNode a = at(0.5, "a");
+    fillAfter(a, a.grant("k"), LOAD.multipliedBy(10), "old");
+
+    traffic(Duration.ofSeconds(60), "k", a);
+
+    assertThat(misses).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void processThatHasSeenNoMiss_storesUnchangedBytes_unlessTheyTookARoundTrip(boolean quick) {
+    AdoptedNode a = at(0.5, "a");
+    set("k", TTL.toMillis());
+
+    assertThat(fillAfter(a, refresh(a, "k"), quick ? Duration.ZERO : STEP, "old"))
+        .isEqualTo(quick ? Fill.SKIPPED : Fill.STORED);
   }
 
   @Test
