@@ -43,6 +43,11 @@ final class AnnotatedReader implements StoringReader {
       return source.load();
     }
 
+    @Cacheable(cacheNames = CACHE, key = "#p0")
+    public byte[] findToo(String key, Source source) {
+      return source.load();
+    }
+
     @Cacheable(cacheNames = CACHE, key = "#p0", unless = "#result == null")
     public byte @Nullable [] findAbsent(String key, Source source) {
       source.load();
@@ -117,6 +122,11 @@ final class AnnotatedReader implements StoringReader {
   @Override
   public byte[] read(String key, Source source) {
     return service.find(key, source);
+  }
+
+  /** Reads the same keys as {@link #read}, through a second method. */
+  byte[] readToo(String key, Source source) {
+    return service.findToo(key, source);
   }
 
   /** Runs the source, but returns null, which is not cached. */

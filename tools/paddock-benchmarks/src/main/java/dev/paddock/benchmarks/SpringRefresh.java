@@ -17,8 +17,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Early refresh of an adopted cache under Zipf traffic. Three fleets get the very same calls at the
- * same time, so their counts differ by the option and not by chance.
+ * Early refresh of an adopted cache under Zipf traffic, with two reading methods and unchanged
+ * data. Three fleets get the very same calls at the same time, so their counts differ by the option
+ * and not by chance.
  */
 final class SpringRefresh {
   static final Map<String, String> NEAR_EXPIRY = Map.of("early-refresh", "1");
@@ -96,7 +97,8 @@ final class SpringRefresh {
       int found =
           Arrays.binarySearch(popularity, random.nextDouble(popularity[popularity.length - 1]));
       int key = found < 0 ? -found - 1 : found;
-      fleets.forEach(fleet -> fleet.call(instance, key));
+      boolean secondMethod = random.nextBoolean();
+      fleets.forEach(fleet -> fleet.call(instance, key, secondMethod));
     }
   }
 

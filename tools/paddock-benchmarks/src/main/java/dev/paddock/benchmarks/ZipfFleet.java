@@ -4,11 +4,11 @@
  */
 package dev.paddock.benchmarks;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import dev.paddock.testkit.CommandCounter;
 import dev.paddock.testkit.RedisServerProcess;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,17 +36,11 @@ final class ZipfFleet implements AutoCloseable {
    */
   record Counts(int hotWaits, int hotRefreshes, int loads, int commands) {}
 
-  /** What a value says about its load: when it ended, and whether the old value was still there. */
-  private record Load(long endNanos, boolean beforeExpiry) {
-    byte[] toValue() {
-      return ByteBuffer.wrap(Worker.value()).putLong(endNanos).putInt(beforeExpiry ? 1 : 0).array();
-    }
+  /** When a load ended, by {@link System#nanoTime}, and whether the old value was still there. */
+  private record Load(long endNanos, boolean beforeExpiry) {}
 
-    static Load of(byte[] value) {
-      ByteBuffer bytes = ByteBuffer.wrap(value);
-      return new Load(bytes.getLong(), bytes.getInt() == 1);
-    }
-  }
+  /** The data never changes. */
+  private final byte[] value = Worker.value();
 
   private final long loadMillis;
   private final Duration ttl;
@@ -55,9 +49,7 @@ final class ZipfFleet implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<AnnotatedReader> instances = new ArrayList<>();
 
-  /** When each key was last loaded, by {@link System#nanoTime}. */
-  private final Map<Integer, Long> loadedAt = new ConcurrentHashMap<>();
-
+  private final Map<Integer, Load> lastLoads = new ConcurrentHashMap<>();
   private final AtomicInteger hotWaits = new AtomicInteger();
   private final AtomicInteger hotRefreshes = new AtomicInteger();
   private final AtomicInteger loads = new AtomicInteger();
@@ -85,36 +77,35 @@ final class ZipfFleet implements AutoCloseable {
   }
 
   /** Starts a call, and returns immediately. */
-  void call(int instance, int key) {
+  void call(int instance, int key, boolean secondMethod) {
     threads.execute(
         () -> {
           try {
-            read(instances.get(instance), key);
+            read(instances.get(instance), key, secondMethod);
           } catch (RuntimeException e) {
             failure.compareAndSet(null, e);
           }
         });
   }
 
-  private void read(AnnotatedReader instance, int key) {
+  private void read(AnnotatedReader instance, int key, boolean secondMethod) {
     long start = System.nanoTime();
     AtomicBoolean refreshed = new AtomicBoolean();
-    byte[] value =
-        instance.read(
-            "key-" + key,
-            () -> {
-              loads.incrementAndGet();
-              refreshed.set(isCached(key));
-              work();
-              Load load = new Load(System.nanoTime(), isCached(key));
-              loadedAt.put(key, load.endNanos);
-              return load.toValue();
-            });
+    Reader.Source source =
+        () -> {
+          loads.incrementAndGet();
+          refreshed.set(isCached(key));
+          work();
+          lastLoads.put(key, new Load(System.nanoTime(), isCached(key)));
+          return value;
+        };
+    var unused =
+        secondMethod ? instance.readToo("key-" + key, source) : instance.read("key-" + key, source);
     if (key >= HOT_KEYS) {
       return;
     }
-    Load load = Load.of(value);
-    // A hit that begins just before a timely refresh ends may get the new value without waiting.
+    Load load = requireNonNull(lastLoads.get(key));
+    // A hit may overlap the end of a timely refresh without waiting for it.
     long overlap = load.beforeExpiry ? MILLISECONDS.toNanos(loadMillis) / 2 : 0;
     if (refreshed.get()) {
       hotRefreshes.incrementAndGet();
@@ -124,8 +115,8 @@ final class ZipfFleet implements AutoCloseable {
   }
 
   private boolean isCached(int key) {
-    Long previous = loadedAt.get(key);
-    return previous != null && System.nanoTime() - previous < ttl.toNanos();
+    Load previous = lastLoads.get(key);
+    return previous != null && System.nanoTime() - previous.endNanos < ttl.toNanos();
   }
 
   private void work() {

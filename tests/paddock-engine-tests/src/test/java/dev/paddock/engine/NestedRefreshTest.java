@@ -1,0 +1,136 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static dev.paddock.engine.AdoptedNode.bytes;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.Cache;
+import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Grant;
+import dev.paddock.internal.client.AppKey;
+import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.client.OpenLoad;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An early refresh whose method misses another cache, which has a load limit. */
+@SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
+final class NestedRefreshTest {
+  private static final Duration TTL = Duration.ofSeconds(10);
+
+  private final Fleet fleet = new Fleet();
+  private final AdoptedNode pages = new AdoptedNode(fleet, "a", b -> b.earlyRefreshAt(0.5));
+  private final AdoptedNode parts = pages.withCache("parts", b -> b);
+  private final AdoptedNode rows = pages.withCache("rows", b -> b.loadLimit("db", 1));
+
+  private record Key(Cache<?, ?> engine, String id) implements AppKey<String> {
+    @Override
+    public Reach reach() {
+      return Reach.FLEET;
+    }
+
+    @Override
+    public byte[] engineKey() {
+      return bytes(id);
+    }
+
+    @Override
+    public boolean hasMaxWait() {
+      return false;
+    }
+
+    @Override
+    public Found<String> decode(byte[] bytes) {
+      return new Found<>(new String(bytes, ISO_8859_1));
+    }
+  }
+
+  @BeforeEach
+  void storeAPageThatIsDue() {
+    pages.await(pages.grant("page").fill(bytes("old"), TTL));
+    fleet.advance(Duration.ofSeconds(6));
+  }
+
+  private static CompletableFuture<String> call(
+      Key key,
+      OpenLoad parent,
+      AppKey.Hit<String> hit,
+      Function<OpenLoad, CompletableFuture<String>> method) {
+    return new ClaimLoop<>(key, () -> Claimant.UNKNOWN, parent, hit)
+        .retrieve(
+            load ->
+                method
+                    .apply(load)
+                    .thenApply(
+                        value -> {
+                          load.fill(bytes(value), TTL, CompletableFuture.completedFuture(true));
+                          return value;
+                        }),
+            new CompletableFuture<>());
+  }
+
+  private CompletableFuture<String> refresh(Function<OpenLoad, CompletableFuture<String>> method) {
+    var hit = new AppKey.Hit<>("old", bytes("old"), TTL);
+    CompletableFuture<String> result = call(new Key(pages.cache, "page"), null, hit, method);
+    fleet.advance(Duration.ofMillis(50));
+    return result;
+  }
+
+  private CompletableFuture<String> part(OpenLoad parent) {
+    return call(new Key(parts.cache, "part"), parent, null, this::row);
+  }
+
+  /** Like many methods, it answers with a fallback if the source is overloaded. */
+  private CompletableFuture<String> row(OpenLoad parent) {
+    return call(
+            new Key(rows.cache, "row"),
+            parent,
+            null,
+            load -> CompletableFuture.completedFuture("new"))
+        .exceptionally(failure -> "fallback");
+  }
+
+  private String stored(String key) {
+    Object value = fleet.redis.command("GET", key);
+    return value instanceof byte[] bytes ? new String(bytes, ISO_8859_1) : (String) value;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void refresh_whoseNestedLoadWouldQueue_returnsItsHitAndStoresNothing(boolean directly) {
+    Grant busy = rows.grant("another row");
+
+    assertThat(refresh(directly ? this::row : this::part)).isCompletedWithValue("old");
+
+    assertThat(stored("page")).isEqualTo("old");
+    assertThat(stored("part")).isNull();
+    rows.fill(busy, "v");
+    assertThat(parts.await(part(null))).as("no lease or permit is left behind").isEqualTo("new");
+  }
+
+  @Test
+  void refresh_whoseNestedLoadGetsAPermit_isStored() {
+    assertThat(refresh(this::part)).isCompletedWithValue("new");
+    assertThat(stored("page")).isEqualTo("new");
+  }
+
+  @Test
+  void miss_whoseNestedLoadQueues_waitsForThePermit() {
+    Grant busy = rows.grant("another row");
+    CompletableFuture<String> part = part(null);
+    fleet.advance(Duration.ofSeconds(1));
+
+    rows.fill(busy, "v");
+
+    assertThat(parts.await(part)).isEqualTo("new");
+  }
+}
