@@ -31,7 +31,7 @@ import org.springframework.util.unit.DataSize;
  */
 @ConfigurationProperties(prefix = "paddock", ignoreUnknownFields = false)
 public final class PaddockProperties {
-  /** Enable Paddock: true by default. */
+  /** Enable Paddock, including its locks, TTLs and outbox: true by default. */
   private boolean enabled = true;
 
   /** Time limit for connecting: 1 ms to 1 day, 10s by default. */
@@ -40,7 +40,10 @@ public final class PaddockProperties {
   /** How long a command waits without progress from Redis: 1 ms to 1 day, 1s by default. */
   private @Nullable Duration commandTimeout;
 
-  /** Concurrent loads per process, over all caches: 1 or more, no limit by default. */
+  /**
+   * Concurrent loads per process, over all caches of the Paddock bean: 1 or more, no limit by
+   * default.
+   */
   private @Nullable Integer maxConcurrentLoads;
 
   /** Maximum number of loads queued for a permit, over all caches: 0 or more, 10000 by default. */
@@ -87,7 +90,7 @@ public final class PaddockProperties {
   /** Creates properties with all defaults. */
   public PaddockProperties() {}
 
-  /** {@code enabled}: Enable Paddock: true by default. */
+  /** {@code enabled}: Enable Paddock, including its locks, TTLs and outbox: true by default. */
   public boolean isEnabled() {
     return enabled;
   }
@@ -169,8 +172,8 @@ public final class PaddockProperties {
   }
 
   /**
-   * {@code max-concurrent-loads}: Concurrent loads per process, over all caches: 1 or more, no
-   * limit by default.
+   * {@code max-concurrent-loads}: Concurrent loads per process, over all caches of the Paddock
+   * bean: 1 or more, no limit by default.
    */
   public @Nullable Integer getMaxConcurrentLoads() {
     return maxConcurrentLoads;
