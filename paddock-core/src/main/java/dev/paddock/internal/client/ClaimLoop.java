@@ -113,7 +113,11 @@ public final class ClaimLoop<V> {
     }
     Claimant claimant = describe();
     Supplier<Claim> claim = () -> OpenLoad.within(scope, () -> claim(reach, blocking, claimant));
-    return unshared ? claim.get() : key.claim(claim, blocking, hit != null);
+    Supplier<Claim> bounded =
+        hit != null || config.loadLimit() == null
+            ? claim
+            : () -> OpenLoad.unlessRefreshWaits(claim.get(), parent);
+    return unshared ? bounded.get() : key.claim(bounded, blocking, hit != null);
   }
 
   private Claimant describe() {

@@ -9,6 +9,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.Cache;
 import dev.paddock.LoadLimit;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
 import java.time.Duration;
@@ -54,6 +56,10 @@ public final class OpenLoad {
   private volatile boolean running = true;
   private volatile boolean deferred;
   private volatile boolean changedItsKey;
+
+  /** A call of its method was refused for a refresh's sake, so its result may be a fallback. */
+  private volatile boolean abandoned;
+
   private volatile @Nullable CompletableFuture<Fill> filled;
 
   /** The put of a nested call for the same key, which counts if this load stores nothing. */
@@ -92,6 +98,32 @@ public final class OpenLoad {
   public static boolean isRefreshing(Supplier<Object> id) {
     OpenLoad load = CURRENT.get() == null ? null : find(id.get(), CURRENT.get());
     return load != null && load.kind == Kind.REFRESH;
+  }
+
+  /**
+   * Ends the early refresh that a claim is nested in, if the claim has to wait. Its caller has a
+   * value, and must not queue for a load limit. The loads in between store nothing either.
+   */
+  static Claim unlessRefreshWaits(Claim claim, @Nullable OpenLoad innermost) {
+    List<OpenLoad> chain = new ArrayList<>(0);
+    for (OpenLoad load = innermost; load != null && load.running; load = load.parent) {
+      chain.add(load);
+      if (load.kind == Kind.REFRESH) {
+        claim.waiting().thenRun(() -> abandon(chain, claim));
+        break;
+      }
+    }
+    return claim;
+  }
+
+  private static void abandon(List<OpenLoad> loads, Claim claim) {
+    if (!claim.answer().isDone()) {
+      loads.forEach(load -> load.abandoned = true);
+      claim
+          .answer()
+          .completeExceptionally(
+              new TooManyLoadsException("an early refresh does not wait for a load limit"));
+    }
   }
 
   /** Returns the grants of the loads that this thread is inside, which its writes do not fence. */
@@ -187,6 +219,9 @@ public final class OpenLoad {
    */
   public CompletableFuture<Fill> fill(
       byte[] bytes, @Nullable Duration timeToLive, CompletableFuture<Boolean> current) {
+    if (abandoned) {
+      return completedFuture(Fill.SKIPPED);
+    }
     return ends(
         current.thenCompose(storable -> storable ? grant().fill(bytes, timeToLive) : refuse()));
   }
@@ -197,8 +232,9 @@ public final class OpenLoad {
    * @param write returns whether it has written
    */
   public void signal(BooleanSupplier write) {
-    boolean written = grant().isStorable() && write.getAsBoolean();
-    confirm(written);
+    if (!abandoned) {
+      confirm(grant().isStorable() && write.getAsBoolean());
+    }
   }
 
   /** As {@link #signal}, after the application's write. */
@@ -237,7 +273,7 @@ public final class OpenLoad {
   /** Ends the load when its call ends, unless its value is on its way or waits for a commit. */
   CompletableFuture<?> close(@Nullable Throwable failure, boolean callerLeft) {
     running = false;
-    if (failure == null) {
+    if (failure == null || abandoned) {
       return deferred ? completedFuture(true) : skip();
     }
     return end(open -> callerLeft ? open.giveUp() : open.fail(failure));
