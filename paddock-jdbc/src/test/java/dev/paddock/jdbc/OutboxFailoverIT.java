@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
-import dev.paddock.spi.Generation;
+import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.h2.jdbcx.JdbcDataSource;
@@ -86,20 +87,25 @@ final class OutboxFailoverIT {
   }
 
   @Test
-  void withoutInfo_deliversWithAnUnknownGeneration() throws Exception {
-    try (RedisServerProcess redis = RedisServerProcess.start();
-        Paddock paddock = connect(redis.uri())) {
-      redis.console().command("ACL", "SETUSER", "default", "-info");
-      try (Outbox outbox = builder(paddock).pollInterval(Duration.ofHours(1)).build()) {
-        OutboxTransaction tx = outbox.on(connection);
-        Cache<String, String> cache = OutboxContract.posts(paddock).build();
-        tx.invalidate(cache, "a");
-        assertThat(tx.commit()).isTrue();
-        Invalidator invalidator = paddock.invalidator();
-        assertThat(
-                invalidator.generation(invalidator.ofAll(cache), false).toCompletableFuture().get())
-            .isEqualTo(Generation.UNKNOWN);
-      }
+  void withoutInfo_generationChangesOnlyWithTheServersProcess() {
+    String[] acl = {"--user", "app", "on", "nopass", "~*", "&*", "+@all", "-info"};
+    try (RedisServerProcess redis = RedisServerProcess.start(acl);
+        Paddock paddock = connect(redis.uri().replace("//", "//app:any@"))) {
+      Invalidator invalidator = paddock.invalidator();
+      Invalidation any = invalidator.ofKey(OutboxContract.posts(paddock).build(), "a");
+      Function<Boolean, Long> generation =
+          allShards -> invalidator.generation(any, allShards).toCompletableFuture().join().id();
+      long first = generation.apply(false);
+      assertThat(first).isNotZero().isEqualTo(generation.apply(true));
+
+      redis.kill();
+      redis.restart();
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .until(() -> generation.apply(false) != first);
+      assertThat(generation.apply(false)).isNotZero();
     }
   }
 

@@ -9,22 +9,34 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.StoreKey;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Derives a server's generation from its run id, which a restart changes, and its replication id,
- * which a promotion changes.
+ * which a promotion changes. Where scripts may not call INFO, the identity of its process has to
+ * do.
  */
 final class ServerGenerations {
-  private static final ScriptText SCRIPT = ScriptText.of(List.of(), "generation");
-  private static final Pattern IDS = Pattern.compile("(?m)^(?:run_id|master_replid):(?!0+$)\\w+");
+  private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
+  private static final Pattern IDS =
+      Pattern.compile("(?m)^(?:run_id|master_replid|process):(?!0+$)\\w+");
   private static final Pattern CLUSTER = Pattern.compile("(?m)^(?:redis|server)_mode:cluster");
+
+  /** A line of CLUSTER NODES, up to the first slot of that node. */
+  private static final Pattern FIRST_SLOT = Pattern.compile(" (?:dis)?connected (\\d{1,5})");
+
+  /** How many evenly spaced slots stand for the shards of a server that reveals no layout. */
+  private static final int SAMPLES = 16;
 
   private final RedisTransport transport;
   private final ScriptCaller scripts;
@@ -38,17 +50,23 @@ final class ServerGenerations {
 
   CompletionStage<Generation> read(StoreKey key, boolean allShards) {
     byte[] valueKey = form.valueKey(key);
-    return info(valueKey)
+    boolean nodesKnown = knowsNodeOf(valueKey);
+    return info(valueKey, allShards && !nodesKnown)
         .thenCompose(
             info -> {
-              if (!CLUSTER.matcher(info).find()) {
-                return completedFuture(new Generation(id(info), true));
+              boolean denied = info.startsWith("process:");
+              boolean mayBeSharded = denied || CLUSTER.matcher(info).find();
+              if (!allShards || !mayBeSharded || id(info) == 0) {
+                return completedFuture(new Generation(id(info), nodesKnown || !mayBeSharded));
               }
-              boolean nodesKnown = knowsNodeOf(valueKey);
-              if (!allShards) {
-                return completedFuture(new Generation(id(info), nodesKnown));
+              List<Integer> slots = nodesKnown ? knownSlots() : listedSlots(info);
+              if (denied && slots.size() < 2) {
+                slots =
+                    IntStream.range(0, SAMPLES)
+                        .mapToObj(i -> i * SlotTags.SLOTS / SAMPLES)
+                        .toList();
               }
-              return nodesKnown ? ofCluster(valueKey) : completedFuture(Generation.UNKNOWN);
+              return ofShards(valueKey, slots);
             });
   }
 
@@ -56,7 +74,7 @@ final class ServerGenerations {
   CompletionStage<Boolean> knowsServers(byte[] key) {
     return knowsNodeOf(key)
         ? completedFuture(true)
-        : info(key).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
+        : info(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
   }
 
   /** A transport that names itself as the node does not know the cluster's layout. */
@@ -64,30 +82,50 @@ final class ServerGenerations {
     return !(transport.nodeOf(key) instanceof RedisTransport);
   }
 
-  /** Reaches each primary with a key shaped like a lease record, which the ACL permits. */
-  private CompletionStage<Generation> ofCluster(byte[] valueKey) {
+  /** Returns one slot of each primary. */
+  private List<Integer> knownSlots() {
     Set<Object> nodes = new HashSet<>();
-    CompletionStage<Long> sum = completedFuture(0L);
+    List<Integer> slots = new ArrayList<>();
     for (int slot = 0; slot < SlotTags.SLOTS; slot++) {
-      byte[] tag = SlotTags.tag(slot);
-      if (nodes.add(transport.nodeOf(tag))) {
-        byte[] lease = form.leaseKey(tag);
-        byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
-        sum =
-            sum.thenCombine(
-                info(StoreKey.of(prefix, valueKey).bytes()), (ids, info) -> ids + id(info));
+      if (nodes.add(transport.nodeOf(SlotTags.tag(slot)))) {
+        slots.add(slot);
       }
     }
-    return sum.thenApply(id -> new Generation(id, true));
+    return slots;
   }
 
-  private CompletionStage<String> info(byte[] key) {
+  private static List<Integer> listedSlots(String nodes) {
+    return FIRST_SLOT.matcher(nodes).results().map(slot -> Integer.valueOf(slot.group(1))).toList();
+  }
+
+  /** Reaches each slot with a key shaped like a lease record, which the ACL permits. */
+  private CompletionStage<Generation> ofShards(byte[] valueKey, List<Integer> slots) {
+    Set<Long> ids = ConcurrentHashMap.newKeySet();
+    List<CompletableFuture<?>> replies = new ArrayList<>();
+    for (int slot : slots) {
+      byte[] tag = SlotTags.tag(slot);
+      byte[] lease = form.leaseKey(tag);
+      byte[] prefix = Arrays.copyOf(lease, lease.length - tag.length);
+      replies.add(
+          info(StoreKey.of(prefix, valueKey).bytes(), false)
+              .thenAccept(info -> ids.add(id(info)))
+              .toCompletableFuture());
+    }
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+        .thenApply(
+            all ->
+                ids.contains(0L)
+                    ? Generation.UNKNOWN
+                    : new Generation(ids.stream().mapToLong(id -> id).sum(), true));
+  }
+
+  private CompletionStage<String> info(byte[] key, boolean withNodes) {
     return scripts.call(
         SCRIPT,
         "GENERATION",
         "the server",
         new byte[][] {key},
-        new byte[0][],
+        withNodes ? new byte[][] {{'1'}} : new byte[0][],
         (reply, clock) -> {
           if (reply == null || reply.size() != 1) {
             throw new Replies.Undecodable("expected one string");
