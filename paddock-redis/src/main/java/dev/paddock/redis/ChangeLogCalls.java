@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ChangeLogCalls {
 
   static final ScriptText SCRIPT =
-      ScriptText.withRules(List.of("common"), List.of("rules"), "CHANGE_LOG");
+      ScriptText.withRules(List.of("common"), List.of("rules", "process"), "CHANGE_LOG");
 
   private static final int DIGITS = 16;
 

@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.luaj.vm2.Lua;
 import org.luaj.vm2.LuaString;
@@ -50,6 +51,9 @@ final class ScriptLint extends Visitor {
           "PEXPIRE",
           "PUBLISH",
           "SPUBLISH");
+
+  /** What process.lua asks about the interpreter. It formats no number. */
+  private static final Pattern ADDRESS = Pattern.compile("tostring\\(math\\)|_VERSION");
 
   /** What the prelude of leases says of itself. */
   private static final String LEASES = "-- The prelude of each script of leases";
@@ -154,7 +158,7 @@ final class ScriptLint extends Visitor {
     }
     // Whole, so that the prelude's names are known, and none is used before it is there; its own
     // faults are found by its own check.
-    Chunk whole = parse(ScriptText.whole(common, rules, script));
+    Chunk whole = parse(ADDRESS.matcher(ScriptText.whole(common, rules, script)).replaceAll("''"));
     found.addAll(new Globals().in(whole));
     ScriptLint lint = new ScriptLint(false, leases, assigned);
     parse(script).accept(lint);

@@ -55,7 +55,7 @@ final class ScriptLintTest {
                 new Sample(
                     "CHANGE_LOG",
                     COMMON,
-                    RULES,
+                    RULES + LuaScripts.text("process.lua"),
                     LuaScripts.text("change_log.lua"),
                     ChangeLogCalls.SCRIPT)))
         .flatMap(each -> each);

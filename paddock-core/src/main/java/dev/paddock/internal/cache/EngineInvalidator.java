@@ -13,9 +13,10 @@ import dev.paddock.internal.Deadlines;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.internal.entry.Barriers;
-import dev.paddock.internal.entry.BatchedChangeLog;
+import dev.paddock.internal.entry.WatchedChangeLog;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.BarrierRequest;
+import dev.paddock.spi.ChangeLogRequest;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Generation;
@@ -24,10 +25,12 @@ import dev.paddock.spi.Invalidator;
 import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -144,10 +147,32 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Source {
   }
 
   @Override
-  public ChangeLog openChangeLog() {
-    StoreKey key = BatchedChangeLog.KEY;
-    return new BatchedChangeLog(
-        engine.env(), requests -> call(key, () -> store.changeLog(key, requests)));
+  public ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal) {
+    StoreKey log = StoreKey.of(ChangeLog.KEY);
+    var commands =
+        new WatchedChangeLog.Store() {
+          @Override
+          public CompletionStage<List<Long>> send(List<ChangeLogRequest> requests) {
+            return call(log, () -> store.changeLog(log, requests));
+          }
+
+          @Override
+          public boolean mayBeApart(Invalidation target) {
+            return hiddenShards || !store.shardOf(writtenKey(target)).equals(store.shardOf(log));
+          }
+
+          @Override
+          public CompletionStage<?> ping(Invalidation target) {
+            StoreKey key = writtenKey(target);
+            return call(key, () -> store.read(key));
+          }
+
+          @Override
+          public boolean isClosed() {
+            return engine.isClosed();
+          }
+        };
+    return new WatchedChangeLog(engine.env(), commands, isRefusal);
   }
 
   private static StoreKey writtenKey(Invalidation invalidation) {

@@ -5,8 +5,11 @@
 package dev.paddock.internal.claim;
 
 import dev.paddock.Paddock;
+import dev.paddock.spi.Invalidation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The fleet's recent invalidations. It tells whether a value that was read some time ago, as from a
@@ -16,37 +19,53 @@ import java.util.concurrent.CompletableFuture;
  * therefore conclusive once the value is stored or its lease is granted: any change that it does
  * not see will still remove the value or revoke the lease.
  *
+ * <p>If the log is refused, or does not answer although a key's shard does, it is bypassed until it
+ * answers again: records succeed and checks pass. In an outage of the key's shard, both fail.
+ *
  * <p>No method blocks. Futures complete on a thread of the store.
  */
 public interface ChangeLog {
-
   /** A writer whose changes count for everybody, or a reader for whom all changes count. */
   long NOBODY = 0;
 
+  /** The name of the log in the store. */
+  String KEY = "pdk:outbox:changes";
+
   /** Opens change logs. The engine's invalidator does. */
   interface Source {
-    ChangeLog openChangeLog();
-  }
-
-  /** Returns a new client of the log, which holds nothing that has to be closed. */
-  static ChangeLog open(Paddock paddock) {
-    return ((Source) paddock.invalidator()).openChangeLog();
+    ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal);
   }
 
   /**
-   * Records a change. Fails if the store does, but not if it keeps no log.
+   * Returns a new client of the log, which holds nothing that has to be closed.
+   *
+   * @param hiddenShards whether the store may have shards that it cannot tell apart
+   * @param isRefusal whether a failure means that this client may not use the log
+   */
+  static ChangeLog open(Paddock paddock, boolean hiddenShards, Predicate<Throwable> isRefusal) {
+    return ((Source) paddock.invalidator()).openChangeLog(hiddenShards, isRefusal);
+  }
+
+  static ChangeLog open(Paddock paddock) {
+    return open(paddock, false, failure -> false);
+  }
+
+  /**
+   * Records a change.
    *
    * @param subject names a key or a cache, in the same way in all processes
    * @param writer unique in this process, or {@link #NOBODY}
+   * @param target selects the shard that the change is for; null if nobody waits for the reply
    */
-  CompletableFuture<?> record(byte[] subject, long writer);
+  CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target);
 
   /**
-   * Completes with whether it is certain that nobody but the writer has changed any of the subjects
-   * since a time of the environment's monotonic clock. Never fails.
+   * Completes with whether nobody but the writer has changed any of the subjects since a time of
+   * the environment's monotonic clock. Doubt counts as a change. Never fails.
    */
-  CompletableFuture<Boolean> isUnchanged(List<byte[]> subjects, long sinceNanos, long writer);
+  CompletableFuture<Boolean> isUnchanged(
+      List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target);
 
-  /** False if the store's last answer was that it keeps no log for this client. */
+  /** False while the log is bypassed. */
   boolean isAvailable();
 }

@@ -10,27 +10,33 @@ import dev.paddock.internal.claim.RawValues;
 import dev.paddock.spi.ChangeLogRequest;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;
-import dev.paddock.spi.StoreKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Sends one command to the log at a time, with all the requests that have come up meanwhile. */
-public final class BatchedChangeLog implements ChangeLog {
+final class BatchedChangeLog {
 
-  public static final StoreKey KEY = StoreKey.of("pdk:outbox:changes");
+  /** The failure of all requests to a store that keeps no log for this client. */
+  static final class Refused extends RuntimeException {
+    private static final long serialVersionUID = 1;
 
-  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+    Refused() {
+      super("the store keeps no change log", null, false, false);
+    }
+  }
+
   private static final int BATCH = 256;
   private static final int MAX_QUEUED = 200_000;
   private static final long DRIFT_PER_MILLION = 500;
 
-  /** The reply is the earliest local time that surely follows the last change, if that is known. */
-  private record Call(ChangeLogRequest request, CompletableFuture<@Nullable Long> reply) {}
+  /** The reply is the earliest local time that surely follows the last change. */
+  private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
 
   /** The server's clock showed at least so much when its reply arrived. */
   private record Sample(long micros, long heardNanos) {
@@ -47,47 +53,48 @@ public final class BatchedChangeLog implements ChangeLog {
   private final ArrayDeque<Call> queue = new ArrayDeque<>();
   private boolean sending;
   private volatile @Nullable Sample clock;
-  private volatile boolean available = true;
+  private final AtomicLong gaps = new AtomicLong();
+  private volatile long reportedGaps;
+  private final AtomicLong replies = new AtomicLong();
 
   /** The store's stages always complete. */
-  public BatchedChangeLog(
+  BatchedChangeLog(
       Environment env, Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> store) {
     this.env = env;
     this.store = store;
     this.process = env.randomLong();
   }
 
-  @Override
-  public CompletableFuture<?> record(byte[] subject, long writer) {
+  CompletableFuture<Boolean> record(byte[] subject, long writer) {
     Call call = call(true, subject, writer);
     submit(List.of(call));
-    return call.reply;
+    return call.reply.thenApply(changed -> true);
   }
 
-  @Override
-  public CompletableFuture<Boolean> isUnchanged(
-      List<byte[]> subjects, long sinceNanos, long writer) {
+  CompletableFuture<Boolean> isUnchanged(List<byte[]> subjects, long sinceNanos, long writer) {
     List<Call> calls = subjects.stream().map(subject -> call(false, subject, writer)).toList();
     CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
     for (Call call : calls) {
-      all =
-          all.thenCombine(
-              call.reply.handle((changed, error) -> changed != null && changed - sinceNanos < 0),
-              Boolean::logicalAnd);
+      all = all.thenCombine(call.reply, (others, changed) -> others && changed - sinceNanos < 0);
     }
     submit(calls);
     return all;
   }
 
-  @Override
-  public boolean isAvailable() {
-    return available;
+  /** Makes the next command that succeeds record a change of everything first. */
+  void noteGap() {
+    gaps.incrementAndGet();
+  }
+
+  /** Counts the commands that the log has answered. */
+  long replies() {
+    return replies.get();
   }
 
   private Call call(boolean records, byte[] subject, long writer) {
     long hash = Long.parseUnsignedLong(RawValues.digest(subject), 0, 16, 16);
     return new Call(
-        new ChangeLogRequest(records, hash, writer == NOBODY ? 0 : process + writer),
+        new ChangeLogRequest(records, hash, writer == ChangeLog.NOBODY ? 0 : process + writer),
         new CompletableFuture<>());
   }
 
@@ -132,12 +139,19 @@ public final class BatchedChangeLog implements ChangeLog {
     if (batch.isEmpty()) {
       return;
     }
+    long gap = gaps.get();
+    if (gap != reportedGaps) {
+      batch.add(0, new Call(new ChangeLogRequest(true, 0, 0), new CompletableFuture<>()));
+    }
     long sentNanos = env.nanoTime();
     store
         .apply(batch.stream().map(Call::request).toList())
         .whenComplete(
             (times, error) -> {
-              if (error == null) {
+              if (error == null && times.isEmpty()) {
+                fail(batch, new Refused());
+              } else if (error == null) {
+                reportedGaps = gap;
                 answer(batch, times, sentNanos);
               } else {
                 // Those who waited for this command must not wait for a timeout of their own.
@@ -153,18 +167,10 @@ public final class BatchedChangeLog implements ChangeLog {
   }
 
   private void answer(List<Call> batch, List<Long> times, long sentNanos) {
-    if (times.isEmpty() && available) {
-      LOGGER.log(
-          System.Logger.Level.WARNING,
-          "The outbox cannot use the hash "
-              + KEY
-              + ", so a late put or a transaction's snapshot may leave an old value in the cache."
-              + " Check that the Redis ACL allows that key, HGET, HSET and HDEL.");
-    }
-    available = !times.isEmpty();
-    Sample known = available ? heard(times.get(0), sentNanos) : null;
+    replies.incrementAndGet();
+    Sample known = heard(times.get(0), sentNanos);
     for (int i = 0; i < batch.size(); i++) {
-      batch.get(i).reply.complete(known == null ? null : known.latestNanosAt(times.get(i + 1)));
+      batch.get(i).reply.complete(known.latestNanosAt(times.get(i + 1)));
     }
   }
 

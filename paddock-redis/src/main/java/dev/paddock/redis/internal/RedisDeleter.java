@@ -41,6 +41,8 @@ public abstract class RedisDeleter implements Deleter {
 
   private static final Pattern FORBIDDEN_KEY = Pattern.compile("NOPERM.* to access");
   private static final Pattern CROSS_SLOT = Pattern.compile("CROSSSLOT");
+  private static final Pattern NO_SCRIPTS =
+      Pattern.compile("(?i)(?:unknown command|NOPERM .* run the|ERR command) \\W?eval(?:sha)?\\b");
 
   /** What the deleters of one server know about it. */
   public static final class Server {
@@ -248,6 +250,11 @@ public abstract class RedisDeleter implements Deleter {
     if (!warned.getAndSet(true)) {
       LOGGER.log(System.Logger.Level.WARNING, message);
     }
+  }
+
+  /** Whether the server runs no scripts for this client. */
+  public static boolean refusesScripts(Throwable failure) {
+    return says(failure, NO_SCRIPTS);
   }
 
   /** Clients wrap an error reply in exceptions of their own. */

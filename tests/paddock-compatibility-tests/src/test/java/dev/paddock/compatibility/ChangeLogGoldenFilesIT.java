@@ -88,6 +88,9 @@ final class ChangeLogGoldenFilesIT {
   private static void restoreOnThisServer(RedisSnapshot snapshot) {
     snapshot.restore(redis.console());
     transaction().execute(tx -> application.products.offer("first use", "value"));
+    // An adopted cache checks and stores in the background, and a read waits for that.
+    application.products.offer("first use", "value");
+    assertThat(redis.console().command("HEXISTS", CHANGE_LOG, "process")).isEqualTo(1L);
   }
 
   private static List<String> storedByATransaction() {

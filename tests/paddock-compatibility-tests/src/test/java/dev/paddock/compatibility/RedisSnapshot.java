@@ -98,7 +98,7 @@ record RedisSnapshot(
   /** The offsets of a field's timestamps, which are in microseconds. */
   private static List<Integer> changeLogTimes(String field) {
     return switch (field) {
-      case "generation", "position" -> List.of();
+      case "generation", "position", "process" -> List.of();
       case "since", "checked" -> List.of(0);
       default -> field.startsWith("#") ? List.of(DIGITS) : List.of(0, 2 * DIGITS);
     };

@@ -58,11 +58,11 @@ final class ChangeLogTest {
 
   private void record(ChangeLog log, String key, long writer) {
     env.advance(STEP);
-    await(log.record(key.getBytes(UTF_8), writer));
+    await(log.record(key.getBytes(UTF_8), writer, null));
   }
 
   private boolean isUnchanged(String key, long since, long writer) {
-    return await(here.isUnchanged(List.of(key.getBytes(UTF_8)), since, writer));
+    return await(here.isUnchanged(List.of(key.getBytes(UTF_8)), since, writer, null));
   }
 
   @Test
@@ -119,14 +119,14 @@ final class ChangeLogTest {
     env.advance(STEP);
     List<CompletableFuture<?>> changes = new ArrayList<>();
     for (int i = 0; i < 16_384; i++) {
-      changes.add(there.record(("key" + i).getBytes(UTF_8), NOBODY));
+      changes.add(there.record(("key" + i).getBytes(UTF_8), NOBODY, null));
     }
     await(CompletableFuture.allOf(changes.toArray(CompletableFuture[]::new)).thenApply(all -> 1));
 
     assertThat(isUnchanged("a", before, NOBODY)).isFalse();
     assertThat(isUnchanged("a", between, NOBODY)).isTrue();
     assertThat(isUnchanged("key0", between, NOBODY)).isFalse();
-    assertThat((Long) redis.command("HLEN", "pdk:outbox:changes")).isEqualTo(2 * 16_384 + 4L);
+    assertThat((Long) redis.command("HLEN", "pdk:outbox:changes")).isEqualTo(2 * 16_384 + 5L);
     assertThat(redis.commandCounts().get("EVALSHA")).as("batches").isLessThan(100L);
   }
 
@@ -177,12 +177,13 @@ final class ChangeLogTest {
       } else if (action < 20) {
         Change change = new Change(key, env.nanoTime());
         ChangeLog log = random.nextBoolean() ? here : there;
-        var unused = log.record(new byte[] {(byte) key}, 0).thenRun(() -> confirmed.add(change));
+        var unused =
+            log.record(new byte[] {(byte) key}, 0, null).thenRun(() -> confirmed.add(change));
       } else {
         long since = env.nanoTime() - Duration.ofMillis(random.nextInt(600)).toNanos();
         boolean changed =
             confirmed.stream().anyMatch(each -> each.key == key && each.begunNanos - since >= 0);
-        if (await(here.isUnchanged(List.of(new byte[] {(byte) key}), since, NOBODY))) {
+        if (await(here.isUnchanged(List.of(new byte[] {(byte) key}), since, NOBODY, null))) {
           assertThat(changed).as("seed %d, step %d", seed, step).isFalse();
           stored++;
         }

@@ -11,10 +11,13 @@ import dev.paddock.Paddock;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.ValueCheck;
 import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -32,9 +35,10 @@ final class Changes {
   /** Not null for adopted caches, which may share keys and so have no space of their own. */
   private final @Nullable Deleter adopted;
 
-  Changes(Paddock paddock, @Nullable Deleter adopted) {
+  Changes(Paddock paddock, @Nullable KeyDeleter adopted) {
     this.invalidator = paddock.invalidator();
-    this.log = ChangeLog.open(paddock);
+    boolean cluster = adopted != null && FactoryStores.mayBeCluster(adopted.route.factory());
+    this.log = ChangeLog.open(paddock, cluster, RedisDeleter::refusesScripts);
     this.adopted = adopted;
   }
 
@@ -44,7 +48,12 @@ final class Changes {
 
   /** Creates the log and learns whether Redis permits it, before the first value depends on it. */
   void prepare() {
-    Workers.awaitQuietly(log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY), START_WAIT);
+    Workers.awaitQuietly(touch(), START_WAIT);
+  }
+
+  /** Keeps the log from expiring, because a new one vouches for no value that is older than it. */
+  CompletableFuture<?> touch() {
+    return log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY, null);
   }
 
   boolean isAvailable() {
@@ -56,7 +65,8 @@ final class Changes {
     if (custom == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
       CompletableFuture<?> logged =
-          log.record(oneKey ? ofKey(invalidation) : ofCache(invalidation.cache()), writer);
+          log.record(
+              oneKey ? ofKey(invalidation) : ofCache(invalidation.cache()), writer, invalidation);
       // The engine's delivery revokes the lease of the direct route alone.
       return oneKey && adopted != null
           ? logged.thenCompose(
@@ -65,7 +75,9 @@ final class Changes {
     }
     AdoptedRow row = AdoptedRow.of(custom);
     return log.record(
-        row.range().isPattern() ? ofCache(row.cache()) : subject('K', row.range().bytes()), writer);
+        row.range().isPattern() ? ofCache(row.cache()) : subject('K', row.range().bytes()),
+        writer,
+        invalidation);
   }
 
   /** Names a key, or without one the whole cache. */
@@ -77,7 +89,7 @@ final class Changes {
   void recordInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
-    var unused = log.record(bytes, writer);
+    var unused = log.record(bytes, writer, null);
   }
 
   /**
@@ -93,12 +105,17 @@ final class Changes {
       long sinceNanos,
       long writer,
       boolean aged) {
-    List<byte[]> subjects = List.of(ofKey(invalidator.ofKey(engine, key)), ofCache(name));
+    Invalidation target = invalidator.ofKey(engine, key);
+    List<byte[]> subjects = List.of(ofKey(target), ofCache(name));
     long since = invalidator.environment().nanoTime() - (System.nanoTime() - sinceNanos);
     return new ValueCheck() {
       @Override
       public CompletableFuture<Boolean> isCurrent() {
-        return log.isUnchanged(subjects, since, writer);
+        CompletableFuture<Boolean> unchanged = log.isUnchanged(subjects, since, writer, target);
+        // Paddock's own manager stores a transaction's loads only because the log checks them.
+        return adopted == null && writer == ChangeLog.NOBODY && aged
+            ? unchanged.thenApply(current -> current && log.isAvailable())
+            : unchanged;
       }
 
       @Override

@@ -7,11 +7,13 @@ package dev.paddock.spring.boot.internal.writer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -27,6 +29,7 @@ import reactor.core.publisher.Mono;
 /** Deletes the keys of one cache, on the route that its writer's own commands take. */
 public class FactoryDeleter extends KeyDeleter {
   public static final int BATCH = 1_000;
+  private static final byte[] CHANGE_LOG = ChangeLog.KEY.getBytes(UTF_8);
 
   final WriterBinding writer;
   final String name;
@@ -109,7 +112,7 @@ public class FactoryDeleter extends KeyDeleter {
       while (keys.hasNext() && found.size() < BATCH) {
         found.add(keys.next());
       }
-      List<byte[]> due = sweep.beginBatch(found);
+      List<byte[]> due = sweep.beginBatch(withoutLog(found));
       try {
         Long deleted =
             due.isEmpty() ? null : connection.keyCommands().del(due.toArray(byte[][]::new));
@@ -119,6 +122,11 @@ public class FactoryDeleter extends KeyDeleter {
       }
     }
     return count;
+  }
+
+  /** A cache without a prefix matches the change log, whose loss would outdate every value. */
+  private static List<byte[]> withoutLog(List<byte[]> keys) {
+    return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();
   }
 
   /** A class of its own, because the JVM cannot verify it without Reactor. */
@@ -135,7 +143,7 @@ public class FactoryDeleter extends KeyDeleter {
           .concatMapDelayError(
               found -> {
                 List<ByteBuffer> due =
-                    sweep.beginBatch(found).stream().map(ByteBuffer::wrap).toList();
+                    sweep.beginBatch(withoutLog(found)).stream().map(ByteBuffer::wrap).toList();
                 return (due.isEmpty() ? Mono.just(0L) : redis.mUnlink(due))
                     .doOnTerminate(sweep::endBatch);
               },

@@ -1,0 +1,196 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.entry;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.spi.ChangeLogRequest;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.Invalidation;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Bypasses the change log while it alone is out of reach. */
+public final class WatchedChangeLog implements ChangeLog {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long LAST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+  /** The commands of the log's client. Their stages always complete. */
+  public interface Store {
+    CompletionStage<List<Long>> send(List<ChangeLogRequest> requests);
+
+    /** Whether a key may be on another server than the log. */
+    boolean mayBeApart(Invalidation target);
+
+    /** Reads from a key's server. */
+    CompletionStage<?> ping(Invalidation target);
+
+    boolean isClosed();
+  }
+
+  private final Environment env;
+  private final Store store;
+  private final Predicate<Throwable> isRefusal;
+  private final BatchedChangeLog log;
+  private final AtomicBoolean bypassed = new AtomicBoolean();
+
+  public WatchedChangeLog(Environment env, Store store, Predicate<Throwable> isRefusal) {
+    this.env = env;
+    this.store = store;
+    this.isRefusal = isRefusal;
+    this.log = new BatchedChangeLog(env, store::send);
+  }
+
+  @Override
+  public CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target) {
+    return ask(() -> log.record(subject, writer), target);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> isUnchanged(
+      List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target) {
+    return ask(() -> log.isUnchanged(subjects, sinceNanos, writer), target)
+        .exceptionally(outage -> false);
+  }
+
+  @Override
+  public boolean isAvailable() {
+    return !bypassed.get();
+  }
+
+  private CompletableFuture<Boolean> ask(
+      Supplier<CompletableFuture<Boolean>> command, @Nullable Invalidation target) {
+    if (bypassed.get()) {
+      return completedFuture(true);
+    }
+    Supplier<CompletableFuture<Boolean>> unlessRefused =
+        () -> command.get().exceptionallyCompose(this::bypassIfRefused);
+    if (target == null || !store.mayBeApart(target)) {
+      return unlessRefused.get();
+    }
+    Watch watch = new Watch(unlessRefused, target);
+    watch.await(unlessRefused.get(), false);
+    return watch.result;
+  }
+
+  private CompletableFuture<Boolean> bypassIfRefused(Throwable failure) {
+    Throwable cause = Completions.unwrap(failure);
+    if (!(cause instanceof BatchedChangeLog.Refused) && !isRefusal.test(cause)) {
+      return CompletableFuture.failedFuture(cause);
+    }
+    bypass("Redis refuses it. Check that it allows scripts, that key, HGET, HSET and HDEL.");
+    return completedFuture(true);
+  }
+
+  /**
+   * One request, until the log answers it or the key's shard has answered twice in its place. Once
+   * is not enough, because an outage of both may have just ended.
+   */
+  private final class Watch {
+    final CompletableFuture<Boolean> result = new CompletableFuture<>();
+    private final Supplier<CompletableFuture<Boolean>> command;
+    private final Invalidation target;
+
+    Watch(Supplier<CompletableFuture<Boolean>> command, Invalidation target) {
+      this.command = command;
+      this.target = target;
+    }
+
+    void await(CompletableFuture<Boolean> reply, boolean shardAnswered) {
+      long replies = log.replies();
+      CompletableFuture<Boolean> overdue = new CompletableFuture<>();
+      Environment.Timer timer = schedule(() -> overdue.complete(true), PATIENCE_NANOS);
+      var unused =
+          reply.whenComplete(
+              (answer, failure) -> {
+                timer.cancel();
+                if (failure == null) {
+                  result.complete(answer);
+                } else {
+                  overdue.complete(true);
+                }
+              });
+      unused = overdue.whenComplete((due, never) -> compare(reply, replies, shardAnswered));
+    }
+
+    private void compare(CompletableFuture<Boolean> reply, long replies, boolean shardAnswered) {
+      if (log.replies() != replies && !reply.isDone()) {
+        // It is only queued behind other requests.
+        await(reply, false);
+        return;
+      }
+      store
+          .ping(target)
+          .whenComplete(
+              (pong, outage) -> {
+                if (result.isDone()) {
+                  return;
+                }
+                if (outage == null && !shardAnswered) {
+                  await(reply.isCompletedExceptionally() ? command.get() : reply, true);
+                } else if (outage == null && log.replies() == replies) {
+                  bypass("its shard does not answer.");
+                  result.complete(true);
+                } else {
+                  var unused = reply.exceptionally(result::completeExceptionally);
+                }
+              });
+    }
+  }
+
+  private void bypass(String reason) {
+    if (!bypassed.getAndSet(true)) {
+      LOGGER.log(
+          System.Logger.Level.WARNING,
+          "The outbox cannot use the hash "
+              + KEY
+              + ", so a late put or a transaction's snapshot may leave an old value in the cache: "
+              + reason);
+      log.noteGap();
+      untilAnswered(FIRST_RETRY_NANOS, this::resume);
+    }
+  }
+
+  /** Changes went unrecorded up to this moment, so the log must vouch for no earlier reader. */
+  private void resume() {
+    bypassed.set(false);
+    log.noteGap();
+    untilAnswered(FIRST_RETRY_NANOS, () -> {});
+    LOGGER.log(System.Logger.Level.INFO, "The outbox uses the hash " + KEY + " again.");
+  }
+
+  private void untilAnswered(long pauseNanos, Runnable then) {
+    var unused =
+        log.isUnchanged(List.of(new byte[0]), 0, NOBODY)
+            .whenComplete(
+                (answer, failure) -> {
+                  if (failure == null) {
+                    then.run();
+                  } else if (!store.isClosed()) {
+                    long next = Math.min(2 * pauseNanos, LAST_RETRY_NANOS);
+                    schedule(() -> untilAnswered(next, then), pauseNanos);
+                  }
+                });
+  }
+
+  private Environment.Timer schedule(Runnable task, long delayNanos) {
+    try {
+      return env.schedule(task, delayNanos);
+    } catch (RejectedExecutionException engineClosed) {
+      return () -> {};
+    }
+  }
+}

@@ -1,0 +1,147 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.engine;
+
+import static dev.paddock.internal.claim.ChangeLog.NOBODY;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.StoreException;
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.spi.Invalidation;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.InMemoryPaddock;
+import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.RequestFate;
+import dev.paddock.testkit.VirtualEnvironment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The change log is bypassed only while it fails and the key's shard does not. */
+final class ChangeLogBypassTest {
+  private static final Invalidation TARGET =
+      new Invalidation(Invalidation.Kind.KEY, "c", StoreKey.of("k"), 0, 0);
+  private static final byte[] SUBJECT = "k".getBytes(UTF_8);
+
+  private final InMemoryPaddock fleet = InMemoryPaddock.virtual(1);
+  private final VirtualEnvironment env = fleet.environment();
+  private final InMemoryRedis redis = fleet.redis();
+  private final ChangeLog log = ChangeLog.open(fleet.paddock(), true, failure -> false);
+  private final ChangeLog other = ChangeLog.open(fleet.newProcess());
+
+  @BeforeEach
+  void createLog() {
+    await(log.record(SUBJECT, NOBODY, TARGET));
+  }
+
+  @AfterEach
+  void close() {
+    fleet.close();
+  }
+
+  private long now() {
+    env.advance(Duration.ofMillis(20));
+    return env.nanoTime();
+  }
+
+  private <T> T await(CompletableFuture<T> reply) {
+    return env.await(reply, Duration.ofMinutes(1));
+  }
+
+  private boolean isUnchanged(ChangeLog client, long since) {
+    return await(client.isUnchanged(List.of(SUBJECT), since, NOBODY, TARGET));
+  }
+
+  private void onlyTheLog(RequestFate fate) {
+    redis.setInterceptor(request -> request.runs("CHANGE_LOG") ? fate : RequestFate.DELIVERED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void logAloneFails_firstCallerWaitsBriefly_andTheOthersNotAtAll(boolean silent) {
+    long before = now();
+    onlyTheLog(silent ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT);
+
+    await(log.record(SUBJECT, NOBODY, TARGET));
+
+    assertThat(Duration.ofNanos(env.nanoTime() - before)).isLessThan(Duration.ofMillis(500));
+    assertThat(log.isAvailable()).isFalse();
+    assertThat(log.record(SUBJECT, NOBODY, TARGET)).isCompleted();
+    assertThat(log.isUnchanged(List.of(SUBJECT), before, NOBODY, TARGET))
+        .isCompletedWithValue(true);
+  }
+
+  @Test
+  void logThatReturns_vouchesForNoReaderFromBefore_inAnyProcess() {
+    onlyTheLog(RequestFate.LOST_REQUEST);
+    await(log.record(SUBJECT, NOBODY, TARGET));
+    env.advance(Duration.ofMinutes(1));
+    long during = now();
+    await(log.record(SUBJECT, NOBODY, TARGET));
+
+    onlyTheLog(RequestFate.DELIVERED);
+    env.advance(Duration.ofSeconds(6));
+
+    assertThat(log.isAvailable()).isTrue();
+    assertThat(isUnchanged(other, during)).isFalse();
+    assertThat(isUnchanged(other, now())).isTrue();
+  }
+
+  @Test
+  void outageOfBoth_failsRecordsAndChecks() {
+    long before = now();
+    redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+
+    assertThatThrownBy(() -> await(log.record(SUBJECT, NOBODY, TARGET)))
+        .hasCauseInstanceOf(StoreException.class);
+    assertThat(isUnchanged(log, before)).isFalse();
+    assertThat(log.isAvailable()).isTrue();
+  }
+
+  @Test
+  void outageThatEndsJustAfterTheRequest_stillGetsTheLogsAnswer() {
+    long before = now();
+    env.advance(Duration.ofMillis(20));
+    await(other.record(SUBJECT, NOBODY, null));
+    AtomicBoolean down = new AtomicBoolean(true);
+    redis.setInterceptor(
+        request -> down.getAndSet(false) ? RequestFate.NOT_SENT : RequestFate.DELIVERED);
+
+    assertThat(isUnchanged(log, before)).isFalse();
+    assertThat(log.isAvailable()).isTrue();
+  }
+
+  @Test
+  void longQueue_isNoFailure() {
+    long before = now();
+    onlyTheLog(RequestFate.DELIVERED.delayed(Duration.ofMillis(150), Duration.ZERO));
+    List<CompletableFuture<?>> queue = new ArrayList<>();
+    for (int i = 0; i < 1_000; i++) {
+      queue.add(log.record(SUBJECT, NOBODY, null));
+    }
+
+    assertThat(isUnchanged(log, before)).isFalse();
+    assertThat(queue).allMatch(CompletableFuture::isDone);
+    assertThat(log.isAvailable()).isTrue();
+  }
+
+  @Test
+  void logOnTheKeysOwnServer_isNeverBypassedForSilence() {
+    long before = now();
+    onlyTheLog(RequestFate.LOST_REQUEST);
+
+    assertThat(isUnchanged(other, before)).isFalse();
+    assertThat(other.isAvailable()).isTrue();
+  }
+}
