@@ -37,6 +37,7 @@ final class OutboxDelivery {
   final LongAdder delivered = new LongAdder();
   final LongAdder failures = new LongAdder();
 
+  final DeliveryOutage outage;
   private final BlockingQueue<Receipt> receipts = new LinkedBlockingQueue<>(MAX_RECEIPTS);
   private final Invalidator invalidator;
   private final Outbox.@Nullable CustomHandler handler;
@@ -47,6 +48,7 @@ final class OutboxDelivery {
     this.invalidator = invalidator;
     this.handler = handler;
     this.log = log;
+    this.outage = new DeliveryOutage(invalidator.environment());
   }
 
   List<Receipt> takeReceipts() {
@@ -106,16 +108,19 @@ final class OutboxDelivery {
                     }
                   });
     }
-    return CompletableFuture.allOf(outcomes).handle((nothing, error) -> confirmed.get());
+    CompletableFuture<Integer> count =
+        CompletableFuture.allOf(outcomes).handle((nothing, error) -> confirmed.get());
+    return writer == DeliveryRoute.RELAY || rows.isEmpty() || !(via instanceof DeliveryRoute)
+        ? count
+        : outage.observe(
+            count,
+            () -> decode(rows.get(0)).thenCompose(message -> generation(message, via, true)));
   }
 
   /** The present generation of a row's server; null if it cannot be read. Never fails. */
   CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
     return decode(row)
-        .thenCompose(
-            message ->
-                invalidatorOf(handlerOf(DeliveryRoute.RELAY))
-                    .generation(message.invalidation(), message.custom() != null))
+        .thenCompose(message -> generation(message, handlerOf(DeliveryRoute.RELAY), true))
         .<@Nullable Generation>handle(
             (generation, error) -> {
               if (error != null && !isStopped()) {
@@ -136,8 +141,18 @@ final class OutboxDelivery {
         : handler;
   }
 
-  private Invalidator invalidatorOf(Outbox.@Nullable CustomHandler via) {
-    return via instanceof DeliveryRoute route ? route.invalidator() : invalidator;
+  /** Unless the present generation is asked for, an earlier one will do. */
+  private CompletionStage<Generation> generation(
+      OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean present) {
+    DeliveryRoute route = via instanceof DeliveryRoute own ? own : null;
+    Invalidator redis = route == null ? invalidator : route.invalidator();
+    byte[] custom = message.custom();
+    boolean allShards = custom != null && (route == null || route.spansShards(custom));
+    CompletionStage<Generation> read =
+        present || allShards
+            ? redis.generation(message.invalidation(), allShards)
+            : redis.recentGeneration(message.invalidation());
+    return route == null ? read : route.generation(read);
   }
 
   /** Reads the generation first: a later one could belong to a server that missed the write. */
@@ -146,13 +161,9 @@ final class OutboxDelivery {
       byte @Nullable [] instead,
       Outbox.@Nullable CustomHandler via,
       long writer) {
-    Invalidator redis = invalidatorOf(via);
     Invalidation invalidation = message.invalidation();
     byte[] custom = message.custom();
-    CompletionStage<Generation> generation =
-        custom == null
-            ? redis.recentGeneration(invalidation)
-            : redis.generation(invalidation, true);
+    CompletionStage<Generation> generation = generation(message, via, false);
     CompletionStage<Generation> ready =
         via instanceof DeliveryRoute route
             ? generation.thenCompose(
@@ -167,8 +178,12 @@ final class OutboxDelivery {
     // it queues a replay, which protects the caller's next read.
     return ready
         .handle((read, error) -> invalidation)
-        .thenCompose(redis::send)
+        .thenCompose(each -> sendVia(via, each))
         .thenCompose(done -> ready);
+  }
+
+  private CompletionStage<?> sendVia(Outbox.@Nullable CustomHandler via, Invalidation each) {
+    return via instanceof DeliveryRoute route ? route.send(each) : invalidator.send(each);
   }
 
   private CompletableFuture<Boolean> handle(
@@ -182,14 +197,17 @@ final class OutboxDelivery {
   }
 
   private long nextState(OutboxRow row, Generation generation) {
+    // A relay that can read no generation would otherwise put the row back on the schedule forever.
+    if (row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED) {
+      return row.state() + 1;
+    }
     if (generation.id() != 0) {
       return OutboxRow.stateOf(generation);
     }
     log.warn(
         "cannot detect a restart or failover, so it repeats invalidations on a schedule",
-        "check that scripts may call INFO");
-    boolean scheduled = row.state() >= OutboxRow.UNVERIFIED && row.state() < OutboxRow.FINISHED;
-    return scheduled ? row.state() + 1 : OutboxRow.UNVERIFIED;
+        "check that scripts may call INFO and, on a cluster, CLUSTER NODES");
+    return OutboxRow.UNVERIFIED;
   }
 
   /** Leaves out the key or tag, which may be personal data. */

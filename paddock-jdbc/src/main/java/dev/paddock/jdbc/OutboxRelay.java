@@ -153,6 +153,7 @@ final class OutboxRelay {
    * Handles one batch of each state, so that none starves. Returns whether more work is waiting.
    */
   private CompletableFuture<Boolean> poll() throws SQLException {
+    delivery.outage.probe();
     long roundTripNanos = readClock();
     markDelivered();
     List<OutboxRow> first = heads.read(nowMillis(), roundTripNanos);

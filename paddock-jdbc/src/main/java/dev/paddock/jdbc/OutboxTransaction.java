@@ -160,7 +160,11 @@ public final class OutboxTransaction {
 
   /** As {@link #afterCommit}, without blocking. The future completes on Paddock's executor. */
   public CompletableFuture<Boolean> afterCommitAsync() {
-    return deliver()
+    CompletableFuture<Boolean> delivered = deliver();
+    if (relay.delivery.outage.isOn()) {
+      return completedFuture(false);
+    }
+    return delivered
         .thenApplyAsync(confirmed -> confirmed, invalidator.environment().executor())
         .exceptionally(paddockClosed -> false);
   }

@@ -152,6 +152,19 @@ final class H2OutboxTest extends OutboxContract {
   }
 
   @Test
+  void rowOnTheSchedule_finishesIt_evenIfThisRelayKnowsTheGeneration() throws SQLException {
+    tx.invalidate(cache, "a");
+    commit();
+    pass(1);
+    sql("UPDATE " + table + " SET state = " + (OutboxRow.FINISHED - 1) + ", due_at = 0");
+
+    pass(2);
+
+    assertThat(outbox.state().repeated()).isOne();
+    assertThat(rows()).isZero();
+  }
+
+  @Test
   void generation_isSharedUntilAProxyRevealsSeveralServers() {
     AtomicLong server = new AtomicLong(1);
     Paddock proxied =

@@ -5,6 +5,7 @@
 package dev.paddock.jdbc.internal;
 
 import dev.paddock.jdbc.Outbox;
+import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,21 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
 
   /** Reads generations from the server on which this route's handler works. */
   Invalidator invalidator();
+
+  /** Whether a custom row may concern other shards than that of its sample key. */
+  default boolean spansShards(byte[] custom) {
+    return true;
+  }
+
+  /** Returns the generation that the invalidator reads, or another reading of it if that fails. */
+  default CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
+    return byInvalidator;
+  }
+
+  /** Sends a row that is not custom. */
+  default CompletionStage<?> send(Invalidation invalidation) {
+    return invalidator().send(invalidation);
+  }
 
   /**
    * Runs before each delivery, which counts only if this succeeds.

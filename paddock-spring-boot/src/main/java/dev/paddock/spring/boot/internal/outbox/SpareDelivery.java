@@ -8,6 +8,7 @@ import dev.paddock.Paddock;
 import dev.paddock.StoreException;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.Logs;
@@ -56,7 +57,15 @@ final class SpareDelivery implements DeliveryRoute {
       failed = reply.isCompletedExceptionally();
       if (due) {
         sentNanos = System.nanoTime();
-        reply = transport.timeMicros(new byte[0]).toCompletableFuture();
+        reply =
+            transport
+                .timeMicros(new byte[0])
+                .exceptionallyCompose(
+                    failure ->
+                        RedisDeleter.refusesScripts(failure)
+                            ? CompletableFuture.completedFuture(0L)
+                            : CompletableFuture.failedFuture(failure))
+                .toCompletableFuture();
       }
       return failed;
     }

@@ -5,9 +5,11 @@
 package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.jdbc.internal.DeliveryRoute;
+import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.writer.StoreWriters;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -19,6 +21,7 @@ final class UsualDelivery implements DeliveryRoute {
   private final Changes changes;
   private final @Nullable AdoptedStore adopted;
   private final @Nullable SpareDelivery spare;
+  private final @Nullable PlainDelivery plain;
   private final DeliveryGate gate;
 
   UsualDelivery(
@@ -30,11 +33,32 @@ final class UsualDelivery implements DeliveryRoute {
     this.changes = changes;
     this.adopted = adopted;
     this.spare = spare;
+    this.plain = adopted == null ? null : new PlainDelivery(adopted);
   }
 
   @Override
   public Invalidator invalidator() {
     return changes.invalidator();
+  }
+
+  /** Only a custom writer knows where it keeps a key. */
+  @Override
+  public boolean spansShards(byte[] custom) {
+    return adopted == null
+        || StoreWriters.of(adopted).anyCustom()
+        || AdoptedRow.of(custom).range().isPattern();
+  }
+
+  @Override
+  public CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
+    return plain == null ? byInvalidator : plain.generation(byInvalidator);
+  }
+
+  @Override
+  public CompletionStage<?> send(Invalidation invalidation) {
+    return plain != null && plain.isNeeded()
+        ? plain.evict(invalidation.subject())
+        : invalidator().send(invalidation);
   }
 
   @Override

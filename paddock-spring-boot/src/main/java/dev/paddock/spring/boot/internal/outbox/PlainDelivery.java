@@ -1,0 +1,88 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.RawValues;
+import dev.paddock.redis.internal.RedisDeleter;
+import dev.paddock.spi.Generation;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.engine.KeyDeleter;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Delivers the rows of adopted caches with plain commands, where Redis runs no scripts. */
+final class PlainDelivery {
+  private final AdoptedStore store;
+  private volatile boolean needed;
+  private volatile CompletableFuture<Generation> latest = completedFuture(Generation.UNKNOWN);
+
+  PlainDelivery(AdoptedStore store) {
+    this.store = store;
+  }
+
+  /** Whether the last generation had to be read without a script. One precedes each delivery. */
+  boolean isNeeded() {
+    return needed;
+  }
+
+  CompletionStage<Generation> generation(CompletionStage<Generation> byScript) {
+    return byScript
+        .whenComplete(
+            (read, failure) -> {
+              if (failure == null || RedisDeleter.refusesScripts(failure)) {
+                needed = failure != null;
+              }
+            })
+        .exceptionallyCompose(
+            failure -> RedisDeleter.refusesScripts(failure) ? info() : failedFuture(failure));
+  }
+
+  CompletionStage<?> evict(byte[] key) {
+    return new KeyDeleter(store, store.route()).evict(KeyRange.key(key));
+  }
+
+  /** Concurrent deliveries share one command. */
+  private CompletionStage<Generation> info() {
+    if (latest.isDone() && store.readsOnePrimary()) {
+      latest =
+          store
+              .route()
+              .<Properties>send(
+                  null,
+                  connection -> requireNonNull(connection.serverCommands().info()),
+                  () -> connection -> connection.serverCommands().info())
+              .thenApply(PlainDelivery::generationOf)
+              .exceptionallyCompose(
+                  failure ->
+                      FactoryRoute.isOutage(failure)
+                          ? failedFuture(failure)
+                          : completedFuture(Generation.UNKNOWN));
+    }
+    return latest;
+  }
+
+  /** Equals what the script yields for the same server. */
+  private static Generation generationOf(Properties info) {
+    String ids =
+        Stream.of("run_id", "master_replid")
+            .filter(name -> !info.getProperty(name, "").matches("0*"))
+            .map(name -> name + ":" + info.getProperty(name))
+            .collect(Collectors.joining());
+    return ids.isEmpty()
+        ? Generation.UNKNOWN
+        : new Generation(
+            Long.parseUnsignedLong(RawValues.digest(ids.getBytes(US_ASCII)), 0, 16, 16), true);
+  }
+}
