@@ -6,10 +6,11 @@ package dev.paddock.spring.boot.internal;
 
 import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
-import dev.paddock.jdbc.Outbox;
+import dev.paddock.jdbc.OutboxState;
 import dev.paddock.micrometer.OutboxMetrics;
 import dev.paddock.micrometer.PaddockMetrics;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** Registers the gauges that events cannot feed, if {@code paddock-micrometer} is in use. */
 public final class SpringMeters {
@@ -23,9 +24,10 @@ public final class SpringMeters {
     }
   }
 
-  public static void monitor(List<PaddockListener> listeners, String name, Outbox outbox) {
+  public static void monitor(
+      List<PaddockListener> listeners, String name, Supplier<OutboxState> state) {
     for (PaddockListener listener : metrics(listeners)) {
-      OutboxMetrics.monitor((PaddockMetrics) listener, name, outbox::state);
+      OutboxMetrics.monitor((PaddockMetrics) listener, name, state);
     }
   }
 

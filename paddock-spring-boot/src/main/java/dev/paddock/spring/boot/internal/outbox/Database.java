@@ -23,10 +23,12 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
  * schemas here.
  *
  * @param label names it in warnings and meters, where a URL could reveal a password
+ * @param url may contain a password, so it is only ever compared
  * @param home the schema in which its connections start
  * @param schemas those that have a table of the outbox's name; none if the name includes a schema
  */
-record Database(String label, DataSource source, String url, String home, Set<String> schemas) {
+record Database(
+    String label, DataSource source, String url, String user, String home, Set<String> schemas) {
 
   /** Returns the targets of routing data sources, and the others themselves, by label. */
   static Map<String, DataSource> targets(Map<String, DataSource> sources) {
@@ -77,7 +79,7 @@ record Database(String label, DataSource source, String url, String home, Set<St
         if (schemas.size() == 1 && !schemas.contains(home) && resolves(connection, table)) {
           home = schemas.iterator().next();
         }
-        return new Database(label, source, urlOf(connection), home, schemas);
+        return new Database(label, source, urlOf(connection), userOf(connection), home, schemas);
       } finally {
         end(connection);
       }
@@ -95,9 +97,24 @@ record Database(String label, DataSource source, String url, String home, Set<St
   }
 
   static String urlOf(Connection connection) throws SQLException {
-    String url = String.valueOf(connection.getMetaData().getURL());
-    int settings = url.indexOf('?');
-    return settings < 0 ? url : url.substring(0, settings);
+    return String.valueOf(connection.getMetaData().getURL());
+  }
+
+  /** Costs a round trip on MySQL, which appends the client's address. */
+  static String userOf(Connection connection) throws SQLException {
+    return String.valueOf(connection.getMetaData().getUserName()).replaceFirst("@[^@]*$", "");
+  }
+
+  /**
+   * Whether the URLs differ at most in their parameters, which may or may not select a database.
+   */
+  boolean mayEqual(Database other) {
+    return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);
+  }
+
+  @Override
+  public String toString() {
+    return label;
   }
 
   /** Costs a round trip on PostgreSQL. */

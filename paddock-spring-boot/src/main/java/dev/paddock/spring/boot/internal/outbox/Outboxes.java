@@ -27,6 +27,7 @@ import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.manager.ManagedCaches;
 import dev.paddock.spring.boot.internal.writer.CacheGraph;
 import dev.paddock.spring.boot.internal.writer.StoreWriters;
+import dev.paddock.spring.boot.internal.writer.WriteDecorator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,16 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private static final Log log = Logs.of(Outboxes.class);
 
+  /** The outboxes of one name. */
+  private record Group(Relays relays, @Nullable AdoptedStore store, @Nullable SpareDelivery spare) {
+    void close() {
+      relays.close();
+      if (spare != null) {
+        spare.close();
+      }
+    }
+  }
+
   private final ConfigurableListableBeanFactory beans;
   private final Protection protection;
   private final OutboxSettings settings;
@@ -64,8 +75,8 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private final Relays.Tables tables;
   private final List<PaddockListener> listeners;
   private final Map<String, Outbox> open = new ConcurrentHashMap<>();
-  private final Map<String, Relays> groups = new ConcurrentHashMap<>();
-  private final List<SpareDelivery> spares = new CopyOnWriteArrayList<>();
+  private final Map<String, Group> groups = new ConcurrentHashMap<>();
+  private final List<AdoptedStore> replaced = new CopyOnWriteArrayList<>();
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final DeliveryGate gate = new DeliveryGate();
   private volatile boolean running;
@@ -175,14 +186,33 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   private void open(AdoptedStore store) {
     StoreWriters writers = StoreWriters.of(store);
     SpareDelivery spare = SpareRoute.exists(store.factory()) ? new SpareDelivery(store) : null;
-    if (spare != null) {
-      spares.add(spare);
-    }
     String name = application + ":" + nameOf(store.factory());
+    takeOver(name, store);
     writers.decorate(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
     if (writers.anyCustom()) {
       log.warn(
           "The outbox calls a custom cache writer or connection factory on its own threads. If that routes by thread-local state, evictions do not survive a crash.");
+    }
+  }
+
+  /** A factory that the application builds at runtime succeeds the one for the same server. */
+  private void takeOver(String name, AdoptedStore store) {
+    Group earlier = groups.get(name);
+    AdoptedStore old = earlier == null ? null : earlier.store;
+    if (earlier != null
+        && old != null
+        && (FactoryStores.isStopped(old.factory()) || (running && store.readsOnePrimary()))) {
+      groups.remove(name);
+      earlier.relays.handOver();
+      earlier.close();
+      replaced.add(old);
+    }
+    for (AdoptedStore each : List.copyOf(replaced)) {
+      if (FactoryStores.isStopped(each.factory())) {
+        // Without an outbox, it is closed like any other store of a stopped factory.
+        StoreWriters.of(each).decorate(WriteDecorator.NONE);
+        replaced.remove(each);
+      }
     }
   }
 
@@ -219,13 +249,16 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
             (source, table, label) ->
                 register(
                     label == null ? name : name + "@" + label,
-                    build(Outbox.newBuilder(name, source, paddock).customHandler(route), table)));
+                    build(Outbox.newBuilder(name, source, paddock).customHandler(route), table)),
+            () -> {
+              var unused = changes.touch();
+            });
     try {
       relays.start();
     } catch (IllegalArgumentException | IllegalStateException e) {
       throw new InvalidPropertyException("paddock.outbox", e);
     }
-    groups.put(name, relays);
+    groups.put(name, new Group(relays, adopted, spare));
     changes.prepare();
     return new JdbcRecorder(relays, List.copyOf(tables.sources().values()), changes, warned);
   }
@@ -242,7 +275,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     if (closed) {
       outbox.close();
     }
-    SpringMeters.monitor(listeners, name, outbox);
+    SpringMeters.monitor(listeners, name, () -> open.getOrDefault(name, outbox).state());
     return outbox;
   }
 
@@ -279,10 +312,9 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
   @Override
   public void destroy() {
     closed = true;
-    groups.values().forEach(Relays::close);
+    groups.values().forEach(Group::close);
     List<Outbox> all = List.copyOf(open.values());
     open.clear();
     all.forEach(Outbox::close);
-    spares.forEach(SpareDelivery::close);
   }
 }

@@ -23,9 +23,9 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outboxes of one name: one for each database, and for each schema that is listed or that this
- * process writes to. Other schemas are only reported, because their rows may be those of another
- * installation with its own Redis.
+ * The outboxes of one name: one for each data source, and for each schema that is listed or that
+ * this process writes to. Other schemas are only reported, because their rows may be those of
+ * another installation with its own Redis.
  */
 final class Relays {
 
@@ -45,17 +45,24 @@ final class Relays {
    */
   record Tables(Map<String, DataSource> sources, List<String> schemas, String table) {}
 
-  private record Location(String url, String schema) {}
+  /** What a connection reveals. A data source's own settings may still select another database. */
+  private record Location(String url, String user, String schema) {
+    Location(Database database, String schema) {
+      this(database.url(), database.user(), schema);
+    }
+  }
 
   private final String name;
   private final Tables tables;
   private final Environment env;
   private final Opener opener;
+  private final Runnable periodically;
 
   /** Held while searching and opening, which a transaction must never wait for. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Map<Location, Outbox> outboxes = new ConcurrentHashMap<>();
+  private final Map<List<Object>, Outbox> relayed = new ConcurrentHashMap<>();
   private final Set<List<Object>> unwritable = ConcurrentHashMap.newKeySet();
   private final Set<Location> refusingRows = ConcurrentHashMap.newKeySet();
   private final Set<Location> requested = ConcurrentHashMap.newKeySet();
@@ -67,13 +74,15 @@ final class Relays {
   private volatile @Nullable Outbox plain;
 
   private volatile boolean closed;
+  private volatile boolean replaced;
   private volatile Environment.Timer timer = () -> {};
 
-  Relays(String name, Tables tables, Environment env, Opener opener) {
+  Relays(String name, Tables tables, Environment env, Opener opener, Runnable periodically) {
     this.name = name;
     this.tables = tables;
     this.env = env;
     this.opener = opener;
+    this.periodically = periodically;
   }
 
   /** Throws if no table at all can be relayed. */
@@ -99,14 +108,7 @@ final class Relays {
     String url = Database.urlOf(connection);
     List<Database> known =
         databases.values().stream().filter(each -> each.url().equals(url)).toList();
-    String schema = known.isEmpty() ? "" : known.get(0).home();
-    if (known.size() > 1
-        || (known.size() == 1
-            && known.get(0).schemas().stream()
-                .anyMatch(each -> !each.equals(known.get(0).home())))) {
-      schema = known.get(0).tableSchemaOf(connection);
-    }
-    Location location = new Location(url, schema);
+    Location location = known.isEmpty() ? new Location(url, "", "") : locate(connection, known);
     Outbox outbox = outboxes.get(location);
     if (outbox != null) {
       return outbox;
@@ -120,6 +122,18 @@ final class Relays {
     // With the plain name, the row still goes where the connection is.
     Outbox unqualified = plain;
     return unqualified != null ? unqualified : requireNonNull(first);
+  }
+
+  /** Asks the connection only what its URL leaves open. */
+  private static Location locate(Connection connection, List<Database> sameUrl)
+      throws SQLException {
+    String user = sameUrl.size() > 1 ? Database.userOf(connection) : "";
+    Database database =
+        sameUrl.stream().filter(each -> each.user().equals(user)).findAny().orElse(sameUrl.get(0));
+    boolean several =
+        sameUrl.size() > 1
+            || database.schemas().stream().anyMatch(each -> !each.equals(database.home()));
+    return new Location(database, several ? database.tableSchemaOf(connection) : database.home());
   }
 
   private void follow(Location written) {
@@ -140,6 +154,7 @@ final class Relays {
               () ->
                   inBackground(
                       () -> {
+                        periodically.run();
                         search();
                         searchLater();
                       }),
@@ -197,16 +212,17 @@ final class Relays {
   }
 
   private void search(Database database, boolean alone) throws SQLException {
-    Location home = new Location(database.url(), database.home());
+    Location home = new Location(database, database.home());
     Outbox opened = first;
     if (alone && opened != null && outboxes.isEmpty()) {
       outboxes.put(home, opened);
+      relayed.put(List.of(database.source(), home), opened);
     }
     databases.put(database.source(), database);
     open(database, home, tables.table, database.label());
     for (String schema : database.schemas()) {
-      Location location = new Location(database.url(), schema);
-      if (location.equals(home) || outboxes.containsKey(location)) {
+      Location location = new Location(database, schema);
+      if (location.equals(home) || relayed.containsKey(List.of(database.source(), location))) {
         continue;
       }
       String label = database.label() + "." + schema;
@@ -231,7 +247,7 @@ final class Relays {
                   + ". After a restart its rows have none until the next write there, unless paddock.outbox.schemas lists it.");
         }
       } else if (!reported.contains(location)
-          && !isHome(location)
+          && !isHome(database, schema)
           && database.hasRows(table, name)) {
         warnOnce(
             location,
@@ -242,27 +258,28 @@ final class Relays {
     }
   }
 
-  private boolean isHome(Location location) {
+  private boolean isHome(Database database, String schema) {
     return databases.values().stream()
-        .anyMatch(each -> location.equals(new Location(each.url(), each.home())));
+        .anyMatch(each -> each.mayEqual(database) && each.home().equals(schema));
   }
 
   /** A table that cannot be written, as on a replica, is skipped until a row is written to it. */
   private void open(Database database, Location location, String table, String label)
       throws SQLException {
     boolean written = requested.contains(location);
-    if (outboxes.containsKey(location)
-        || (unwritable.contains(List.of(database.source(), location)) && !written)) {
+    List<Object> id = List.of(database.source(), location);
+    if (relayed.containsKey(id) || (unwritable.contains(id) && !written)) {
       return;
     }
-    if (outboxes.size() < MAX_TABLES && database.canWrite(table)) {
+    if (relayed.size() < MAX_TABLES && database.canWrite(table)) {
       Outbox outbox = opener.open(database.source(), table, first == null ? null : label);
-      outboxes.put(location, outbox);
+      relayed.put(id, outbox);
+      outboxes.putIfAbsent(location, outbox);
       first = first == null ? outbox : first;
       plain = plain == null && table.equals(tables.table) ? outbox : plain;
       return;
     }
-    unwritable.add(List.of(database.source(), location));
+    unwritable.add(id);
     if (!database.canInsert(table)) {
       refusingRows.add(location);
       if (database.schemas().isEmpty() && !database.canRead(table)) {
@@ -289,7 +306,15 @@ final class Relays {
   }
 
   boolean isClosed() {
-    return closed;
+    return closed && !replaced;
+  }
+
+  /** Leaves the rows to another relay of this name. Transactions still get them. */
+  void handOver() {
+    replaced = true;
+    close();
+    relayed.values().forEach(Outbox::close);
+    requireNonNull(first).close();
   }
 
   void close() {
