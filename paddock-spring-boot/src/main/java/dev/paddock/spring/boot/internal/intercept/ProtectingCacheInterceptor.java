@@ -303,7 +303,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
             return loader.get();
           });
     }
-    if (AdoptedWriter.bypasses(writer, cache.getName())) {
+    if (AdoptedWriter.bypasses(writer, cache.getName()) && !AdoptedWriter.hasOutbox(writer)) {
       return call.bypassing(cache, key, () -> own.apply(loader));
     }
     CompletableFuture<?> lookup = doRetrieve(cache, key);

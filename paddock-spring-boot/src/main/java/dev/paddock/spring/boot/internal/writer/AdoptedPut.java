@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
+import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.spring.boot.internal.WriteIntent;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** One of the application's puts. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record AdoptedPut(
-    AdoptedWrites writes, byte[] key, byte[] value, @Nullable Duration ttl, MethodInvocation call) {
+    AdoptedWrites writes, byte[] key, byte[] value, @Nullable Duration ttl, Writes.Command<Throwable> own) {
 
   /** Whether it stores a cacheable method's result, and so replaces no value. */
   public boolean isFill() {
@@ -32,12 +33,12 @@ public record AdoptedPut(
 
   public void send() throws Throwable {
     if (isFill()) {
-      call.proceed();
+      own.send();
     } else if (writes.isBackground()) {
       count();
       enqueue(this::store);
     } else {
-      writes.run(change(value), call::proceed);
+      writes.run(change(value), own);
     }
   }
 

@@ -89,6 +89,13 @@ public final class AdoptedWriter implements MethodInterceptor {
     return adopted != null && adopted.bypass() != null;
   }
 
+  /** Whether the outbox has to see the values that an adopted writer stores. */
+  public static boolean hasOutbox(RedisCacheWriter writer) {
+    AdoptedWriter own = of(writer);
+    WriterBinding known = own == null ? null : own.binding;
+    return known != null && known.outbox().isRecording();
+  }
+
   /** Whether a writer is adopted, and methods that return futures or publishers are protected. */
   public static boolean protectsAsyncResults(RedisCacheWriter writer) {
     return isDirect(writer) && writer.supportsAsyncRetrieve();
@@ -142,7 +149,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     boolean reads = method.equals("get") || method.equals("retrieve");
     Bypass bypass = cache.bypass();
     if (bypass != null) {
-      BypassedKey bypassed = new BypassedKey(writer, name, key, bypass.observation());
+      BypassedKey bypassed = new BypassedKey(writer, cache, key, bypass.observation());
       WriterRead lookup = WriterRead.current();
       // A caller that has waited for a load still needs the bytes that it got.
       if (reads && (lookup == null || !lookup.isReplay())) {
@@ -168,7 +175,7 @@ public final class AdoptedWriter implements MethodInterceptor {
       case "retrieve" -> new WriterKey(writer, cache, key).retrieve(call);
       case "put" ->
           args.length == 4 && args[2] instanceof byte[] value
-              ? new AdoptedWrites(writer, cache).put(key, value, (Duration) args[3], call)
+              ? new AdoptedWrites(writer, cache).put(key, value, (Duration) args[3], call::proceed)
               : call.proceed();
       case "putIfAbsent" -> new AdoptedWrites(writer, cache).putIfAbsent(key, call);
       case "evict", "evictIfPresent", "remove" ->

@@ -79,9 +79,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     }
   }
 
-  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, MethodInvocation call)
-      throws Throwable {
-    AdoptedPut put = new AdoptedPut(this, key, value, ttl, call);
+  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own) throws Throwable { AdoptedPut put = new AdoptedPut(this, key, value, ttl, own);
     Bypass bypass = bypass(KeyRange.key(key));
     if (bypass == null) {
       outbox().put(put);
@@ -89,9 +87,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (bypass.revokes() && !put.isFill()) {
         new Commit(this, false).fence(List.of(inEngine(KeyRange.key(key))));
       }
-      call.proceed();
-    }
-    return null;
+      own.send(); } return null;
   }
 
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {

@@ -4,6 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.WriteIntent;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.Observation;
@@ -21,7 +24,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 /** One key of a cache whose protection is off. It measures what the application's writer does. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record BypassedKey(
-    WriterBinding writer, String name, byte[] key, @Nullable Observation observation) {
+    WriterBinding writer, AdoptedCache cache, byte[] key, @Nullable Observation observation) {
   /** Serves the writer's {@code get} and {@code retrieve}. */
   @Nullable Object read(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
@@ -29,6 +32,9 @@ record BypassedKey(
     WriterRead lookup = WriterRead.current();
     if (lookup != null) {
       lookup.onBypass(key, loads ? null : observation);
+    }
+    if (loads && (writer.outbox().isRecording() || (observation != null && !mayLock(call)))) {
+      return getThenLoad(call.getArguments());
     }
     if (observation == null) {
       return call.proceed();
@@ -60,55 +66,77 @@ record BypassedKey(
     return found;
   }
 
-  @SuppressWarnings("unchecked") // As the writer declares it.
+  /** Whether the writer's own get-or-load may hold a lock, for which a check would wait. */
+  private boolean mayLock(MethodInvocation call) {
+    RedisCacheWriter target = writer.target();
+    return SpringInternals.isDefault(target)
+        ? SpringInternals.mayLock(target)
+        : !AopUtils.getMostSpecificMethod(call.getMethod(), target.getClass()).isDefault();
+  }
+
   private @Nullable Object getOrLoad(MethodInvocation call, Observation counts) throws Throwable {
     @Nullable Object[] args = call.getArguments();
-    Supplier<byte[]> loader = (Supplier<byte[]>) requireNonNull(args[2]);
-    Supplier<byte[]> counted =
-        () -> {
-          Runnable end = counts.startLoad();
-          try {
-            return loader.get();
-          } finally {
-            end.run();
-          }
-        };
-    RedisCacheWriter target = writer.target();
-    if (SpringInternals.isDefault(target)
-        ? SpringInternals.mayLock(target)
-        : !AopUtils.getMostSpecificMethod(call.getMethod(), target.getClass()).isDefault()) {
-      // A read from inside such a writer's loader could wait for the writer's own lock.
-      AtomicBoolean hit = new AtomicBoolean(true);
-      args[2] =
-          (Supplier<byte[]>)
-              () -> {
-                hit.set(false);
-                counts.onRead(false);
-                return counted.get();
-              };
-      Object value = call.proceed();
-      if (hit.get()) {
-        counts.onRead(true);
-      }
-      return value;
+    Object loader = requireNonNull(args[2]);
+    AtomicBoolean hit = new AtomicBoolean(true);
+    args[2] =
+        (Supplier<byte[]>)
+            () -> {
+              hit.set(false);
+              counts.onRead(false);
+              return load(loader);
+            };
+    Object value = call.proceed();
+    if (hit.get()) {
+      counts.onRead(true);
     }
-    // Separate steps, because the writer would hold a connection that the check may need.
+    return value;
+  }
+
+  /** Takes separate steps, because the writer would hold a connection that a check may need. */
+  private byte[] getThenLoad(@Nullable Object[] args) {
+    RedisCacheWriter target = writer.target();
     Duration ttl = (Duration) args[3];
-    byte[] hit =
-        counts.<byte[]>read(
-            () ->
-                Boolean.TRUE.equals(args[4]) ? target.get(name, key, ttl) : target.get(name, key));
+    Supplier<byte @Nullable []> get =
+        () ->
+            Boolean.TRUE.equals(args[4])
+                ? target.get(cache.name(), key, ttl)
+                : target.get(cache.name(), key);
+    byte[] hit = observation == null ? get.get() : observation.<byte[]>read(get);
     if (hit != null) {
       return hit;
     }
-    byte[] value = counted.get();
+    byte[] value = load(requireNonNull(args[2]));
+    WriteIntent.FILL.run(
+        () -> {
+          try {
+            new AdoptedWrites(writer, cache).put(key, value, ttl, () -> store(value, ttl));
+          } catch (Throwable e) {
+            throw SharedLoad.unchecked(e);
+          }
+        });
+    return value;
+  }
+
+  private byte[] load(Object loader) {
+    Runnable end = observation == null ? () -> {} : observation.startLoad();
+    try {
+      return (byte[]) ((Supplier<?>) loader).get();
+    } finally {
+      end.run();
+    }
+  }
+
+  /** Waits for the write, even of a background writer, and learns whether a value was there. */
+  private byte[] store(byte[] value, @Nullable Duration ttl) {
     // This writes only if the key is still missing, and then returns the very same array.
-    boolean wasStored = writer.uncounted().get(name, key, () -> value, ttl, false) != value;
-    counts.onCheck(wasStored);
+    boolean wasStored = writer.uncounted().get(cache.name(), key, () -> value, ttl, false) != value;
+    if (observation != null) {
+      observation.onCheck(wasStored);
+    }
     if (wasStored) {
-      target.put(name, key, value, ttl);
+      writer.target().put(cache.name(), key, value, ttl);
     } else {
-      writer.statistics().incPuts(name);
+      writer.statistics().incPuts(cache.name());
     }
     return value;
   }
@@ -119,9 +147,9 @@ record BypassedKey(
       return;
     }
     if (writer.targetWritesInBackground()) {
-      observation.checkAsync(() -> writer.uncounted().retrieve(name, key));
+      observation.checkAsync(() -> writer.uncounted().retrieve(cache.name(), key));
     } else {
-      observation.check(() -> writer.uncounted().get(name, key));
+      observation.check(() -> writer.uncounted().get(cache.name(), key));
     }
   }
 }
