@@ -117,6 +117,7 @@ final class OutboxTransactionsIT {
             },
             "paddock.outbox.enabled=true",
             "paddock.outbox.poll-interval=1m",
+"paddock.defaults.protection=" + (mode.equals("off") ? "off" : "on"),
             mode.equals("native, immediate")
                 ? "paddock.defaults.transaction-aware=false"
                 : "test.unused=true");
@@ -231,8 +232,31 @@ final class OutboxTransactionsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"adopted", "native, immediate"})
-  void valuesStoredAfterAChange_areEvictedUnlessTheTransactionCommits(String mode)
+  @ValueSource(strings = {"adopted", "off"})
+  void loadThatACommitOvertakes_isNotStored(String mode) throws SQLException {
+    start(mode);
+    for (Library.Shape shape : List.of(Library.Shape.PLAIN, Library.Shape.SYNC)) {
+      String id = shape.name();
+      shape.read(
+          app.library,
+          id,
+          () -> {
+            elsewhere(
+                () -> {
+                  inTransaction(status -> app.library.evict(id));
+                  // A read waits for the delivery.
+                  app.cache("books").get(id);
+                });
+            return "old";
+          });
+      app.library.sync("later", () -> "value");
+
+      assertThat(shape.read(app.library, id, () -> "new")).as(id).isEqualTo("new");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"adopted", "off", "native, immediate"}) void valuesStoredAfterAChange_areEvictedUnlessTheTransactionCommits(String mode)
       throws SQLException {
     start(mode);
     List<String> uncommitted = List.of("inside", "load", "sync", "put", "absent", "replaced");
