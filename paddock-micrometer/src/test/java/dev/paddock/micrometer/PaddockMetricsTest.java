@@ -8,15 +8,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.Codecs;
 import dev.paddock.LeaseEvent;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.testkit.InMemoryPaddock;
+import dev.paddock.testkit.RequestFate;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -26,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -271,6 +275,23 @@ final class PaddockMetricsTest {
       metrics.onEvent(new CacheEvent.BreakerChanged("c", "k", true));
 
       assertThat(open.value()).isZero();
+    }
+    assertThat(open.value()).isZero();
+  }
+
+  @Test
+  void breakerGauge_followsAnOutage_withoutAnyEvent_untilThePaddockCloses() {
+    PaddockMetrics metrics = PaddockMetrics.of(registry);
+    Gauge open = registry.get("paddock.breaker.open").gauge();
+    try (InMemoryPaddock fleet = InMemoryPaddock.virtual(1)) {
+      metrics.monitor(fleet.paddock());
+      var posts = fleet.paddock().cache("posts", Codecs.string()).build();
+      fleet.redis().setInterceptor(request -> RequestFate.LOST_REQUEST);
+
+      var unused = Stream.of("a", "b", "c", "d").map(posts::lookupAsync).toList();
+      fleet.environment().advance(Duration.ofSeconds(5));
+
+      assertThat(open.value()).isEqualTo(1);
     }
     assertThat(open.value()).isZero();
   }

@@ -157,10 +157,10 @@ final class ReportIT {
             "paddock.report-interval=1s");
     HeldQuery query = new HeldQuery(() -> "Tides");
     var calls =
-        IntStream.range(0, 12)
+        IntStream.range(0, 32)
             .mapToObj(i -> Library.later(() -> app.library.find("1", query)))
             .toList();
-    query.awaitRuns(12);
+    query.awaitRuns(32);
 
     query.releaseOne();
     eventually(() -> redis.console().command("EXISTS", "books::1").equals(1L));
@@ -170,10 +170,34 @@ final class ReportIT {
     eventually(
         () ->
             log.getOut()
-                .contains("# 11 of 12 loads were avoidable\npaddock.caches.books.protection=on"));
+                .contains("# 31 of 32 loads were avoidable\npaddock.caches.books.protection=on"));
     assertThat(log.getOut())
         .containsPattern("cache +protection +calls +hitRatio +loads +loadsAvoided +loadsAvoidable")
-        .containsPattern("books +observe +12 +0.0 +12 +0 +11 +0 +0 +PT0S +0 +12 +PT\\S+ +PT7M");
+        .containsPattern("books +observe +32 +0.0 +32 +0 +31 +0 +0 +PT0S +0 +32 +PT\\S+ +PT7M");
+
+    app.context.getBean(PaddockSwitch.class).setAll(ProtectionMode.ON);
+    assertThat(books(app, "report")).containsEntry("peakLoads", 32).doesNotContainKey("advice");
+  }
+
+  @Test
+  void advisedLoadLimit_appliesOncePasted() {
+    Instance app = start(ADOPTED, COUNTING);
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls =
+        IntStream.range(0, 32)
+            .mapToObj(i -> Library.later(() -> app.library.find("" + i, query)))
+            .toList();
+    query.awaitRuns(32);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+    String pasted = (String) ((Map<?, ?>) books(app, "report").get("advice")).get("property");
+
+    Instance limited =
+        start(Stream.concat(Stream.of(ADOPTED, COUNTING), pasted.lines()).toArray(String[]::new));
+    limited.library.find("new", () -> "Tides");
+
+    assertThat(books(limited, "settings")).containsEntry("load-limit", "loads-books");
+    assertThat(endpoint(limited).all().get("loadLimits")).asString().contains("permits=16");
   }
 
   @Test

@@ -9,12 +9,13 @@ import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The one change that a cache's figures support best.
  *
- * @param property a line for a properties file
+ * @param property text for a properties file
  */
 record Advice(String property, String reason) {
   /** Fewer occurrences than this may be chance. */
@@ -80,11 +81,21 @@ record Advice(String property, String reason) {
           "callers wait whenever a hot key expires; set it if the method only reads the source");
     }
     if (!cache.limited && figures.peakLoads() >= MANY_LOADS) {
-      String limit = "max-concurrent-loads=" + figures.peakLoads() / 2;
-      String reason = figures.peakLoads() + " loads ran concurrently; fit the limit to the source";
-      return cache.adopted ? new Advice("paddock." + limit, reason) : set(cache, limit, reason);
+      return limit(cache, figures.peakLoads());
     }
     return null;
+  }
+
+  /** An adopted cache has only fleet-wide limits, which take a second line to define. */
+  private static Advice limit(Subject cache, int peak) {
+    String reason = peak + " loads ran concurrently; fit the limit to the source";
+    if (!cache.adopted) {
+      return set(cache, "max-concurrent-loads=" + peak / 2, reason);
+    }
+    String plain = cache.name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
+    String limit = "loads-" + plain.substring(0, Math.min(plain.length(), 40));
+    String permits = "\npaddock.load-limits." + limit + ".permits=" + peak / 2;
+    return set(cache, "load-limit=" + limit + permits, reason);
   }
 
   /** More loads than expiries explain come from evictions, which no early refresh anticipates. */

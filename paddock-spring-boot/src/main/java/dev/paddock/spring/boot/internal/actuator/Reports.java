@@ -116,6 +116,8 @@ final class Reports {
     ProtectionMode mode = beans.getBean(PaddockSwitch.class).get(cache.name());
     // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
+    // The herds of an earlier observation say nothing about a cache that is protected now.
+    Figures basis = mode == ProtectionMode.ON ? counts.of(cache.engine().name()) : figures;
     Advice.Subject subject =
         subject(
             cache.name(),
@@ -125,13 +127,7 @@ final class Reports {
             changeable,
             expiry != null && expiry.mayRefresh());
     return new CacheReport(
-        paddock,
-        cache.engine(),
-        cache.name(),
-        mode,
-        settings,
-        figures,
-        Advice.of(subject, figures));
+        paddock, cache.engine(), cache.name(), mode, settings, figures, Advice.of(subject, basis));
   }
 
   private Advice.Subject subject(
@@ -148,7 +144,7 @@ final class Reports {
         mode,
         timeToLive,
         mayRefresh && config.earlyRefresh() == 0 && config.earlyRefreshAt() >= 1,
-        processLimited
+        (processLimited && !adopted)
             || config.loadLimit() != null
             || config.maxConcurrentLoads() < Integer.MAX_VALUE,
         hotKeys.getOrDefault(engine.name(), List.of()),

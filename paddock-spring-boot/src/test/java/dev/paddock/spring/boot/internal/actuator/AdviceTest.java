@@ -105,7 +105,9 @@ final class AdviceTest {
   @Test
   void manyConcurrentLoads_leadToTheLimitThatTheCacheHas() {
     peak = 80;
-    assertThat(advice()).isEqualTo("paddock.max-concurrent-loads=40");
+    assertThat(advice())
+        .isEqualTo(
+            "paddock.caches.posts.load-limit=loads-posts\npaddock.load-limits.loads-posts.permits=40");
     adopted = false;
     assertThat(advice()).isEqualTo("paddock.caches.posts.max-concurrent-loads=40");
     limited = true;
