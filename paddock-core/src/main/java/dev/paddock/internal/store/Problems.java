@@ -9,6 +9,7 @@ import dev.paddock.CacheProblem.Kind;
 import dev.paddock.spi.Environment;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +27,7 @@ public final class Problems {
 
   /** Problems that last until their end is reported. All others are single failures. */
   private static final Set<Kind> STATES =
-      Set.of(
+      EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,
           Kind.LOAD_LIMIT_DEGRADED,
           Kind.INVALIDATIONS_QUEUED,
