@@ -135,6 +135,7 @@ final class TypedPropertiesIT {
             "PADDOCK_LOAD_LIMITS_MAIN_DB_PERMITS=4",
             "PADDOCK_TRUSTEDADVICE_0=com.example.Advice",
             "PADDOCK_PAUSE=1s",
+            "PADDOCK_REDIS_PASSWORD=secret",
             "PADDOCK_SERVICE_HOST=localhost")
         .run(context -> assertThat(cache(context, "user-roles").options().timeToLive()).isNull());
 
@@ -146,7 +147,7 @@ final class TypedPropertiesIT {
             "PADDOCK_CACHES_USER_ROLES_MAX_WAIT has no effect",
             "Ignoring PADDOCK_CACHES_USER_ROLES_TIME_TO_LIVE")
         .doesNotContain("secret", "PADDOCK_DEFAULTS_MAX_WAIT has", "COMMANDTIMEOUT", "PERMITS")
-        .doesNotContain("TRUSTEDADVICE", "PAUSE", "SERVICE_HOST");
+        .doesNotContain("TRUSTEDADVICE", "PAUSE", "SERVICE_HOST", "REDIS_PASSWORD");
   }
 
   @Test

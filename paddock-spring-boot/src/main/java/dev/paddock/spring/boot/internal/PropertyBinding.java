@@ -50,8 +50,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   private static final String CACHES = "PADDOCK_CACHES_";
   private static final Pattern BARE_NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
 
-  /** Kubernetes defines these for a service whose name begins with "paddock". */
-  private static final Pattern SERVICE_LINK = Pattern.compile(".*_(SERVICE_HOST|PORT(_.*)?)");
+  /** The CLI's variables, and those that Kubernetes defines for a service named "paddock-...". */
+  private static final Pattern NO_PROPERTY =
+      Pattern.compile("PADDOCK_REDIS_(URI|PASSWORD)|.*_(SERVICE_HOST|PORT(_.*)?)");
 
   private static final Map<String, Double> BETAS =
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
@@ -206,7 +207,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
             if (name.startsWith("PADDOCK_")
                 && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, above)
                 && !sought.contains(name.replaceFirst("_\\d+_?$", ""))
-                && !SERVICE_LINK.matcher(name).matches()
+                && !NO_PROPERTY.matcher(name).matches()
                 && !isPlaceholder(name, sources)) {
               warnings.add(
                   "The environment variable "
