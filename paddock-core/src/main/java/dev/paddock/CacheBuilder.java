@@ -332,8 +332,8 @@ public final class CacheBuilder<K, V> {
   }
 
   /**
-   * Sets whether callers may stop waiting for a load that hangs or is of no use to them. If not, a
-   * key has strictly one load at a time, and callers wait for it until {@link #maxWait}.
+   * Sets whether callers may stop waiting for a load that hangs or is of no use to them. If not,
+   * callers wait for a load in progress until {@link #maxWait}.
    *
    * <p>When a load takes three times as long as usual (at least 1 second, or 5 seconds before the
    * first load has ended), one waiter in the fleet starts a <em>hedged</em> load. More follow at

@@ -433,7 +433,6 @@ public final class PaddockProperties {
 
     /**
      * Whether waiters may load beside a load that is overdue or of no use to them, true by default.
-     * Set it to false for strictly one load at a time.
      */
     private @Nullable Boolean adaptiveWaiting;
 
@@ -675,7 +674,7 @@ public final class PaddockProperties {
 
     /**
      * {@code adaptive-waiting}: Whether waiters may load beside a load that is overdue or of no use
-     * to them, true by default. Set it to false for strictly one load at a time.
+     * to them, true by default.
      */
     public @Nullable Boolean getAdaptiveWaiting() {
       return adaptiveWaiting;
