@@ -183,7 +183,6 @@ final class BulkIT {
       start = System.nanoTime();
       assertAll(cache.getAll(keys(1_000), loader()), keys(1_000));
       Duration warm = Duration.ofNanos(System.nanoTime() - start);
-      // The figures of docs/guides/bulk.md.
       System.out.println("1,000 keys, round trip 200 ms: cold " + cold + ", warm " + warm);
       assertThat(cold).isLessThan(Duration.ofSeconds(60));
     }

@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation;
 
-/** What must hold in every world; docs/internals/verification.md says more about each. */
+/** What must hold in every world. */
 enum Invariant {
   I1("no two leases overlap within their validity"),
   I2("fencing tokens are unique"),
