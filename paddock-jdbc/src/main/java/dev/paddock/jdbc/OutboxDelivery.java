@@ -177,13 +177,22 @@ final class OutboxDelivery {
     // Without a generation the row stays undelivered. The send is still awaited: if it fails too,
     // it queues a replay, which protects the caller's next read.
     return ready
-        .handle((read, error) -> invalidation)
-        .thenCompose(each -> sendVia(via, each))
+        .handle((read, error) -> error == null)
+        .thenCompose(announced -> sendVia(via, invalidation, announced))
         .thenCompose(done -> ready);
   }
 
-  private CompletionStage<?> sendVia(Outbox.@Nullable CustomHandler via, Invalidation each) {
-    return via instanceof DeliveryRoute route ? route.send(each) : invalidator.send(each);
+  private CompletionStage<?> sendVia(
+      Outbox.@Nullable CustomHandler via, Invalidation invalidation, boolean announced) {
+    if (via instanceof DeliveryRoute route) {
+      return announced ? route.sendAnnounced(invalidation) : route.send(invalidation);
+    }
+    return invalidator.send(invalidation);
+  }
+
+  /** Whether the writers are Paddock's own, which run no application code on a store's thread. */
+  boolean isRouted() {
+    return handler instanceof DeliveryRoute;
   }
 
   private CompletableFuture<Boolean> handle(

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -164,8 +165,10 @@ public final class OutboxTransaction {
     if (relay.delivery.outage.isOn()) {
       return completedFuture(false);
     }
+    Executor next =
+        relay.delivery.isRouted() ? Runnable::run : invalidator.environment().executor();
     return delivered
-        .thenApplyAsync(confirmed -> confirmed, invalidator.environment().executor())
+        .thenApplyAsync(confirmed -> confirmed, next)
         .exceptionally(paddockClosed -> false);
   }
 

@@ -53,6 +53,11 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return null;
   }
 
+  /** As {@link #send}, right after Redis has answered the row's {@link #announce}. */
+  default CompletionStage<?> sendAnnounced(Invalidation invalidation) {
+    return send(invalidation);
+  }
+
   /** Starts a batch and returns its number of confirmed rows, or leaves it to a later relay. */
   default CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
     return batch.get();

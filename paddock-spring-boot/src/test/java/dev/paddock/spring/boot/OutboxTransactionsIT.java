@@ -117,7 +117,7 @@ final class OutboxTransactionsIT {
             },
             "paddock.outbox.enabled=true",
             "paddock.outbox.poll-interval=1m",
-"paddock.defaults.protection=" + (mode.equals("off") ? "off" : "on"),
+            "paddock.defaults.protection=" + (mode.equals("off") ? "off" : "on"),
             mode.equals("native, immediate")
                 ? "paddock.defaults.transaction-aware=false"
                 : "test.unused=true");
@@ -256,7 +256,8 @@ final class OutboxTransactionsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"adopted", "off", "native, immediate"}) void valuesStoredAfterAChange_areEvictedUnlessTheTransactionCommits(String mode)
+  @ValueSource(strings = {"adopted", "off", "native, immediate"})
+  void valuesStoredAfterAChange_areEvictedUnlessTheTransactionCommits(String mode)
       throws SQLException {
     start(mode);
     List<String> uncommitted = List.of("inside", "load", "sync", "put", "absent", "replaced");
@@ -300,6 +301,22 @@ final class OutboxTransactionsIT {
           prices.find("k", "loaded");
         });
     eventually(() -> cached("k") != null);
+  }
+
+  @Test
+  void delivery_ofAnAdoptedKey_runsNoScriptButTheChangeLog() throws SQLException {
+    start("adopted");
+    redis.console().command("CONFIG", "RESETSTAT");
+    for (int i = 0; i < 100; i++) {
+      prices.change("k" + i, () -> inTransaction(status -> {}));
+    }
+    String calls =
+        redis
+            .console()
+            .text("INFO", "commandstats")
+            .replaceFirst("(?s).*cmdstat_evalsha:calls=(\\d+).*", "$1");
+    // The others read the server's generation, at most once a second.
+    assertThat(Integer.parseInt(calls)).isBetween(100, 199);
   }
 
   /** Spring sorts all callbacks whenever it lists them, and each deferred eviction is one. */

@@ -22,6 +22,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One engine's view of the change log: deliveries are recorded in it, and values are checked. */
@@ -64,20 +66,29 @@ final class Changes {
   CompletableFuture<?> record(Invalidation invalidation, byte @Nullable [] custom, long writer) {
     if (custom == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
-      CompletableFuture<?> logged =
-          log.record(
-              oneKey ? ofKey(invalidation) : ofCache(invalidation.cache()), writer, invalidation);
-      // The engine's delivery revokes the lease of the direct route alone.
-      return oneKey && adopted != null
-          ? logged.thenCompose(
-              done -> adopted.revoke(List.of(KeyRange.key(invalidation.subject()).twin())))
-          : logged;
+      return log.record(
+          oneKey ? ofKey(invalidation) : ofCache(invalidation.cache()), writer, invalidation);
     }
     AdoptedRow row = AdoptedRow.of(custom);
     return log.record(
         row.range().isPattern() ? ofCache(row.cache()) : subject('K', row.range().bytes()),
         writer,
         invalidation);
+  }
+
+  /**
+   * Sends a recorded row. An adopted key needs the leases of both routes revoked, which its deleter
+   * does in the same command. If that fails, the engine's attempt still queues a replay.
+   */
+  CompletionStage<?> send(Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
+    if (adopted == null) {
+      return byEngine.get();
+    }
+    CompletionStage<?> evicted = adopted.evict(KeyRange.key(invalidation.subject()));
+    return evicted
+        .thenApply(done -> true)
+        .exceptionallyCompose(
+            failure -> byEngine.get().thenCompose(sent -> CompletableFuture.failedFuture(failure)));
   }
 
   /** Names a key, or without one the whole cache. */

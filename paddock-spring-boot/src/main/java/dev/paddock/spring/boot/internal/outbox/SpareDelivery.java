@@ -168,6 +168,11 @@ final class SpareDelivery implements DeliveryRoute {
   }
 
   @Override
+  public CompletionStage<?> sendAnnounced(Invalidation invalidation) {
+    return spare().changes.send(invalidation, () -> send(invalidation));
+  }
+
+  @Override
   public void deliver(String cache, byte[] payload) {
     AdoptedRow.of(payload).deliver(StoreWriters.of(store), spare().connection.route());
   }

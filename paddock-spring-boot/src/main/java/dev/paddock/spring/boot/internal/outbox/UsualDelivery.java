@@ -68,6 +68,11 @@ final class UsualDelivery implements DeliveryRoute {
   }
 
   @Override
+  public CompletionStage<?> sendAnnounced(Invalidation invalidation) {
+    return changes.send(invalidation, () -> send(invalidation));
+  }
+
+  @Override
   public void deliver(String cache, byte[] payload) {
     if (adopted == null) {
       throw new IllegalStateException("this outbox has no adopted caches");
