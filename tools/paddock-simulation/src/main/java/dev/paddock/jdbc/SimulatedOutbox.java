@@ -5,12 +5,14 @@
 package dev.paddock.jdbc;
 
 import dev.paddock.Paddock;
+import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Invalidation;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Gives the simulation the real relay and delivery, which are private to this package. */
 @NullMarked
@@ -19,11 +21,15 @@ public final class SimulatedOutbox {
   private final OutboxRelay relay;
 
   /** Uses the default poll interval. */
-  public SimulatedOutbox(SimulatedOutboxTable table, Paddock paddock, Duration retention) {
+  public SimulatedOutbox(
+      SimulatedOutboxTable table,
+      Paddock paddock,
+      @Nullable DeliveryRoute route,
+      Duration retention) {
     this.table = table;
     relay =
         new OutboxRelay(
-            "simulation", table, paddock.invalidator(), null, retention, Duration.ofMillis(500));
+            "simulation", table, paddock.invalidator(), route, retention, Duration.ofMillis(500));
   }
 
   public void start() throws SQLException {
@@ -32,6 +38,11 @@ public final class SimulatedOutbox {
 
   public OutboxState state() {
     return relay.state();
+  }
+
+  /** Whether writers have stopped waiting for their deliveries. */
+  public boolean isInOutage() {
+    return relay.delivery.outage.isOn();
   }
 
   public void close() {

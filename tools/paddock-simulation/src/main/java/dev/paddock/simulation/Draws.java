@@ -75,7 +75,10 @@ final class Draws {
   Draws(Worlds kind, SplittableRandom random) {
     this.random = random;
     boolean any = !Set.of(Worlds.CACHE, Worlds.BULK, Worlds.OPTIONS, Worlds.TAGS).contains(kind);
-    density = any && kind != Worlds.TRAFFIC ? DENSITIES[random.nextInt(DENSITIES.length)] : 0;
+    density =
+        any && kind != Worlds.TRAFFIC && kind != Worlds.CHANGES
+            ? DENSITIES[random.nextInt(DENSITIES.length)]
+            : 0;
     if (!any) {
       chances.putAll(SHORT_TIMES);
     }
@@ -93,6 +96,9 @@ final class Draws {
     } else if (kind == Worlds.REPLAY) {
       chances.put("CacheBuilder.tagLag", 0.5);
       chances.put("CacheBuilder.maxQueuedInvalidations", 0.5);
+    } else if (kind == Worlds.CHANGES) {
+      chances.put("CacheBuilder.tagLag", 0.5);
+      chances.put("Builder.commandTimeout", 0.5);
     } else if (kind == Worlds.OUTBOX) {
       chances.put("CacheBuilder.tagLag", 0.5);
     }

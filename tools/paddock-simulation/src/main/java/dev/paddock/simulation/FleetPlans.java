@@ -59,7 +59,7 @@ final class FleetPlans {
     Plan plan =
         Plan.draw(
             random,
-            kind == Worlds.OUTBOX ? TRANSACTIONS : READS_AND_WRITES,
+            kind == Worlds.OUTBOX || kind == Worlds.CHANGES ? TRANSACTIONS : READS_AND_WRITES,
             faults,
             FleetWorld.PROCESSES,
             1);
@@ -68,7 +68,7 @@ final class FleetPlans {
         switch (kind) {
           case EVICTION ->
               add(evictingNewMarkers(plan, random), random, random.nextInt(8), Kind.EVICTION);
-          case OUTBOX ->
+          case OUTBOX, CHANGES ->
               add(
                   add(plan, random, random.nextInt(3), OUTAGES),
                   random,

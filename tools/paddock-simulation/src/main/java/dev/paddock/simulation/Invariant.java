@@ -34,7 +34,10 @@ enum Invariant {
   I26("waiting for loads that store nothing is bounded, across the fleet"),
   I27("new callers do not wait while loads are vetoed or keep failing, and any value is stored"),
   I28("an overloaded source gets one load of a key at a time, and only then is a failure shared"),
-  I29("an overdue load is hedged, through Redis once that answers again");
+  I29("an overdue load is hedged, through Redis once that answers again"),
+  I30("a value from an old snapshot does not stay cached, unless the change log was bypassed"),
+  I31("the change log is bypassed only while a key's shard answers in its place"),
+  I32("the outbox costs no current value, no needless repeat, and no wait once Redis is down");
 
   private final String text;
 

@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.Paddock;
 import dev.paddock.jdbc.SimulatedOutbox;
 import dev.paddock.jdbc.SimulatedOutboxTable;
+import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
 import java.sql.SQLException;
@@ -17,23 +18,24 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writers that invalidate only through the outbox (I18). Transactions commit out of order or roll
  * back, writers die right after a commit, and Redis loses writes that it has confirmed.
  */
-final class OutboxWorld extends FleetWorld {
-  private static final Duration RECOVERY = Duration.ofSeconds(5);
+class OutboxWorld extends FleetWorld {
+  static final Duration RECOVERY = Duration.ofSeconds(5);
 
   /** Longer than any rollback reaches. */
   private static final Duration RETENTION = Duration.ofSeconds(8);
 
-  private final Source source = new Source(this, Invariant.I18);
+  final Source source;
   private final Map<Pod, SimulatedOutbox> outboxes = new HashMap<>();
   private final SimulatedOutboxTable table;
 
   /** The processes from this slot on relay rows of a cache that they have not built. */
-  private final int users;
+  final int users;
 
   private long databaseUpNanos;
 
@@ -41,7 +43,12 @@ final class OutboxWorld extends FleetWorld {
   private long committedNanos;
 
   OutboxWorld(Setup setup, boolean traced) {
+    this(setup, traced, Invariant.I18);
+  }
+
+  OutboxWorld(Setup setup, boolean traced, Invariant staleness) {
     super(setup, traced);
+    source = new Source(this, staleness);
     users = random.nextInt(3) == 0 ? PROCESSES - 1 : PROCESSES;
     long origin = Machine.WALL_START_MILLIS + random.nextLong(-3_600_000, 3_600_000);
     table =
@@ -54,7 +61,7 @@ final class OutboxWorld extends FleetWorld {
 
   @Override
   void build(Pod pod, Paddock paddock) {
-    SimulatedOutbox outbox = new SimulatedOutbox(table, paddock, RETENTION);
+    SimulatedOutbox outbox = new SimulatedOutbox(table, paddock, routeOf(pod), RETENTION);
     try {
       outbox.start();
     } catch (SQLException e) {
@@ -65,7 +72,22 @@ final class OutboxWorld extends FleetWorld {
     pod.caches.add(source.build(pod, paddock.cache(pod.slot < users ? "c" : "other", codec)));
   }
 
-  private SimulatedOutbox outbox(Pod pod) {
+  /** Without a route, rows are delivered as in plain JDBC. */
+  @Nullable DeliveryRoute routeOf(Pod pod) {
+    return null;
+  }
+
+  void read(Pod pod, Step step) {
+    source.read(pod, step);
+  }
+
+  /** Runs once every row has had the time to be delivered. */
+  void checkFreshness() {
+    source.rows.forEach(row -> row.truth.returned(row.truth.begin()));
+    source.readAll(pods.subList(0, users));
+  }
+
+  final SimulatedOutbox outbox(Pod pod) {
     return requireNonNull(outboxes.get(pod));
   }
 
@@ -77,7 +99,7 @@ final class OutboxWorld extends FleetWorld {
     }
     switch (step.kind()) {
       case INVALIDATE, INVALIDATE_ALL, INVALIDATE_TAG, CLEAR -> update(pod, step);
-      default -> source.read(pod, step);
+      default -> read(pod, step);
     }
   }
 
@@ -159,8 +181,7 @@ final class OutboxWorld extends FleetWorld {
   void checkRecovery(long healedNanos) {
     long recovered = Math.max(healedNanos, Math.max(committedNanos, databaseUpNanos));
     pause(RECOVERY.minusNanos(clockwork.now() - recovered));
-    source.rows.forEach(row -> row.truth.returned(row.truth.begin()));
-    source.readAll(pods.subList(0, users));
+    checkFreshness();
     if (!within(RETENTION.plus(RECOVERY), () -> table.size() == 0)) {
       violate(Invariant.I12, table.size() + " outbox rows outlive their retention");
     }

@@ -173,7 +173,7 @@ final class Source {
     return row.value();
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> delayed(Pod pod, T value) {
+  <T extends @Nullable Object> CompletableFuture<T> delayed(Pod pod, T value) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long nanos = world.draws.millis(1, world.strikes(Kind.LONG_LOAD) ? 4_000 : 150).toNanos();
     if (world.strikes(Kind.FAILING_LOAD)) {

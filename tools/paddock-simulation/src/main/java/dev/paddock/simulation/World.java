@@ -85,7 +85,7 @@ abstract class World {
     return ratesVary ? RATES[random.nextInt(RATES.length)] : 1;
   }
 
-  private static int slot(String client) {
+  static int slot(String client) {
     return client.charAt(0) - 'A';
   }
 

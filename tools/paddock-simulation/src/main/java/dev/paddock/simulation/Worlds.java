@@ -35,6 +35,8 @@ enum Worlds {
   REPLAY,
   /** Several keys and tags, invalidated through the transactional outbox. */
   OUTBOX,
+  /** Like {@link #OUTBOX}, with the change log and readers whose snapshots are old. */
+  CHANGES,
   /** Many cold keys and nested loads under a fleet-wide load limit. */
   LIMIT,
   /** Calls that do not wait for each other's answers, beside a control without Paddock. */
@@ -59,6 +61,7 @@ enum Worlds {
       case REPLAY ->
           new InvalidationWorld(FleetWorld.Setup.draw(this, seed, cut), traced, Invariant.I17);
       case OUTBOX -> new OutboxWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
+      case CHANGES -> new ChangeLogWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
       case LIMIT -> new LimitWorld(FleetWorld.Setup.draw(this, seed, cut), traced);
       case TRAFFIC -> TrafficWorld.of(seed, cut, traced, false);
       case LEASE -> LeaseWorld.single(seed, cut, traced);

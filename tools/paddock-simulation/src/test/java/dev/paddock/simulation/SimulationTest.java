@@ -30,7 +30,7 @@ final class SimulationTest {
     return switch (kind) {
       case LIMIT -> 5;
       case TRAFFIC -> 3;
-      case EVICTION, REPLAY, OUTBOX -> 2;
+      case EVICTION, REPLAY, OUTBOX, CHANGES -> 2;
       default -> 1;
     };
   }
@@ -149,6 +149,7 @@ final class SimulationTest {
         there &=
             (fault != Kind.CRASH_AFTER_COMMIT && fault != Kind.DATABASE_DOWN)
                 || kind == Worlds.OUTBOX
+                || kind == Worlds.CHANGES
                 || kind == Worlds.TRAFFIC;
         there &=
             (fault != Kind.DATABASE_STALL && fault != Kind.SERVER_STALL) || kind == Worlds.TRAFFIC;

@@ -1,0 +1,272 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.AsyncLoader;
+import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.jdbc.SimulatedOutbox;
+import dev.paddock.jdbc.internal.DeliveryRoute;
+import dev.paddock.testkit.RedisRequest;
+import dev.paddock.testkit.RequestFate;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Readers that load from old snapshots, beside writers whose deliveries enter the change log (I30,
+ * I32). In half of the runs the log is on a shard of its own, which fails by itself.
+ */
+final class ChangeLogWorld extends OutboxWorld {
+  private static final Duration MOMENT = Duration.ofMillis(20);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  /** Includes the routes of dead processes, whose unlogged changes stay so. */
+  private final Map<Pod, LoggingRoute> routes = new LinkedHashMap<>();
+
+  /** Values that a bypass has let through. */
+  private final Set<String> unchecked = new HashSet<>();
+
+  private final boolean sharded;
+  private long logDownUntilNanos;
+  private boolean slowForWriter;
+  private boolean writerCutOff;
+
+  /** What a transaction can see of a row, and when that began by its process's clock. */
+  private record Snapshot(Pod pod, SourceRow row, String value, long sinceNanos) {}
+
+  ChangeLogWorld(Setup setup, boolean traced) {
+    super(setup, traced, Invariant.I30);
+    sharded = random.nextBoolean();
+    server().setInterceptor(this::fate);
+  }
+
+  private RequestFate fate(RedisRequest request) {
+    if (writerCutOff && slot(request.client()) == 0) {
+      return RequestFate.LOST_REQUEST;
+    }
+    boolean forLog = request.keys().stream().map(Texts::text).anyMatch(ChangeLog.KEY::equals);
+    if (forLog && clockwork.now() < logDownUntilNanos) {
+      return random.nextBoolean() ? RequestFate.LOST_REQUEST : RequestFate.NOT_SENT;
+    }
+    if (forLog && slowForWriter && slot(request.client()) == 0) {
+      return RequestFate.DELIVERED.delayed(MOMENT.multipliedBy(3), Duration.ZERO);
+    }
+    return network.fate(slot(request.client()), 0, request, () -> isRepeatable(request));
+  }
+
+  @Override
+  DeliveryRoute routeOf(Pod pod) {
+    return routes.computeIfAbsent(pod, each -> new LoggingRoute(this, each, sharded));
+  }
+
+  private LoggingRoute route(Pod pod) {
+    return requireNonNull(routes.get(pod));
+  }
+
+  @Override
+  void executed(RedisRequest request, @Nullable Object reply) {
+    routes.forEach(
+        (pod, route) -> {
+          if (pod.client.equals(request.client())) {
+            route.onExecuted(Texts.name(request));
+          }
+        });
+  }
+
+  @Override
+  void read(Pod pod, Step step) {
+    if (sharded && step.kind() == Kind.LOOKUP && random.nextInt(4) == 0) {
+      failLog(draws.millis(50, 2_000));
+    }
+    for (SourceRow row : source.rows) {
+      Snapshot snapshot = snapshot(pod, row);
+      pod.unanswered++;
+      pod.machine.schedule(
+          () -> {
+            pod.unanswered--;
+            if (pods.contains(pod)) {
+              load(snapshot);
+            }
+          },
+          draws.millis(0, random.nextBoolean() ? 3_000 : 20).toNanos());
+    }
+  }
+
+  private void failLog(Duration time) {
+    logDownUntilNanos = clockwork.now() + time.toNanos();
+    trace.add("FAULT", () -> "the change log is out of reach for " + time.toMillis() + " ms");
+  }
+
+  private static Snapshot snapshot(Pod pod, SourceRow row) {
+    return new Snapshot(pod, row, row.value(), pod.machine.nanoTime());
+  }
+
+  private void load(Snapshot snapshot) {
+    Pod pod = snapshot.pod;
+    AsyncLoader<String, String> loader =
+        (key, context) -> {
+          if (settings.tagged) {
+            context.tags(snapshot.row.tags.toArray(String[]::new));
+          }
+          boolean unlogged = routes.values().stream().anyMatch(each -> each.hasUnloggedChange);
+          return route(pod)
+              .isUnchanged(key, snapshot.sinceNanos)
+              .thenCompose(
+                  unchanged -> {
+                    pod.trace(() -> "finds " + snapshot.value + (unchanged ? " current" : " late"));
+                    if (!unchanged) {
+                      context.skipCaching();
+                    } else if (unlogged || !route(pod).log.isAvailable()) {
+                      unchecked.add(snapshot.value);
+                    }
+                    return source.<@Nullable String>delayed(pod, snapshot.value);
+                  });
+        };
+    var unused = pod.call("get " + snapshot.value, pod.cache().getAsync(snapshot.row.key, loader));
+  }
+
+  @Override
+  void checkFreshness() {
+    within(RECOVERY.plus(RECOVERY), () -> pods.stream().allMatch(this::usesLog));
+    for (Pod pod : pods) {
+      if (!usesLog(pod) || outbox(pod).isInOutage()) {
+        violate(Invariant.I32, pod.name + " has not noticed the end of an outage");
+      }
+    }
+    for (SourceRow row : source.rows) {
+      String cached = cached(row);
+      if (cached != null && unchecked.contains(cached)) {
+        var unused =
+            pods.get(0).call("evict " + cached, pods.get(0).cache().invalidateAsync(row.key));
+        awaitAnswers();
+      }
+    }
+    super.checkFreshness();
+    checkRepeats();
+    checkWrite(source.rows.get(0));
+    checkDeletedLog(source.rows.get(1));
+    if (sharded) {
+      checkSlowLog(source.rows.get(3));
+      checkBypass(source.rows.get(1), source.rows.get(2));
+    }
+    checkOutage(source.rows.get(0));
+  }
+
+  private boolean usesLog(Pod pod) {
+    return route(pod).log.isAvailable() && clockwork.now() >= logDownUntilNanos;
+  }
+
+  private void checkRepeats() {
+    boolean restarted =
+        Stream.of(Kind.RESTART, Kind.RESTART_LOST, Kind.ROLLED_BACK)
+            .anyMatch(injected::containsKey);
+    for (Pod pod : pods) {
+      if (!restarted && outbox(pod).state().repeated() > 0) {
+        violate(Invariant.I32, pod.name + " has repeated rows although Redis never restarted");
+      }
+    }
+  }
+
+  /**
+   * A write is delivered within a second, and a transaction that begins afterwards fills the key.
+   */
+  private void checkWrite(SourceRow row) {
+    write(row);
+    Snapshot current = snapshot(pods.get(1), row);
+    if (!isStored(current)) {
+      violate(Invariant.I32, "the current value " + current.value + " was not stored");
+    }
+  }
+
+  private void checkDeletedLog(SourceRow row) {
+    Snapshot old = snapshot(pods.get(1), row);
+    write(row);
+    server().command("DEL", ChangeLog.KEY);
+    if (isStored(old)) {
+      violate(Invariant.I30, old.value + " was stored after the change log had been deleted");
+    }
+  }
+
+  /** The load begins while the writer's record is still on its way. */
+  private void checkSlowLog(SourceRow row) {
+    Snapshot old = snapshot(pods.get(1), row);
+    slowForWriter = true;
+    var unused = pods.get(0).call("deliver " + row.key, commit(row));
+    pause(MOMENT);
+    if (isStored(old)) {
+      violate(Invariant.I30, old.value + " was stored during the delivery of its change");
+    }
+    slowForWriter = false;
+  }
+
+  /** Writers stop waiting after the first failure, and start again without needing a write. */
+  private void checkOutage(SourceRow row) {
+    Pod pod = pods.get(0);
+    writerCutOff = true;
+    var unused = pod.call("deliver " + row.key, commit(row));
+    awaitAnswers();
+    if (!outbox(pod).isInOutage()) {
+      violate(Invariant.I32, pod.name + " lets the next writer wait in an outage too");
+    }
+    writerCutOff = false;
+    if (!within(RECOVERY, () -> !outbox(pod).isInOutage())) {
+      violate(Invariant.I32, pod.name + " has not noticed the end of an outage");
+    }
+  }
+
+  /** Caching goes on without the log, which afterwards knows that it has missed something. */
+  private void checkBypass(SourceRow row, SourceRow other) {
+    failLog(Duration.ofMinutes(1));
+    checkWrite(row);
+    Snapshot old = snapshot(pods.get(1), other);
+    write(other);
+    logDownUntilNanos = 0;
+    pause(RECOVERY.plus(SECOND));
+    if (isStored(old)) {
+      violate(Invariant.I30, old.value + " was stored after the change log had returned");
+    }
+  }
+
+  private CompletableFuture<Boolean> commit(SourceRow row) {
+    Pod pod = pods.get(0);
+    pause(MOMENT);
+    SimulatedOutbox.Transaction transaction =
+        outbox(pod).insert(List.of(route(pod).invalidator().ofKey(pod.cache(), row.key)));
+    row.truth.change();
+    transaction.commit();
+    return transaction.afterCommit();
+  }
+
+  private void write(SourceRow row) {
+    CompletableFuture<Boolean> delivered = commit(row);
+    if (!within(SECOND, () -> delivered.getNow(false))) {
+      violate(Invariant.I32, "the write of " + row.key + " was not delivered within a second");
+    }
+    pause(MOMENT);
+  }
+
+  private boolean isStored(Snapshot snapshot) {
+    load(snapshot);
+    awaitAnswers();
+    pause(MOMENT);
+    return snapshot.value.equals(cached(snapshot.row));
+  }
+
+  private @Nullable String cached(SourceRow row) {
+    Pod pod = pods.get(0);
+    CompletableFuture<@Nullable String> value =
+        pod.call("read " + row.key, pod.cache().getIfPresentAsync(row.key));
+    awaitAnswers();
+    return value.getNow(null);
+  }
+}
