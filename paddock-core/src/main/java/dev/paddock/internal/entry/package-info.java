@@ -12,7 +12,7 @@
  *   <li>{@code Barriers} caches invalidation timestamps. {@code MarkerVersions} and {@code
  *       MarkerCommands} detect lost markers.
  *   <li>{@code KeySpace} rejects colliding keys, and {@code BatchedChangeLog} reaches the outbox's
- *       change log.
+ *       change log, which {@code WatchedChangeLog} bypasses while it fails alone.
  * </ul>
  *
  * <p>A value records the versions of its markers, and each cache logs its recent tag invalidations.

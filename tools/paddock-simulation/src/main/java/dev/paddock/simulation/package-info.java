@@ -14,9 +14,9 @@
  *       {@code CachePlans}, {@code Draws} and {@code CacheSettings} (options), {@code Values} (what
  *       loaders return, and how it must be stored).
  *   <li>Runs with many keys extend {@code FleetWorld} ({@code Pod}, {@code FleetPlans}, {@code
- *       FleetMutations}): {@code InvalidationWorld} and {@code OutboxWorld}, checked by {@code
- *       Source} and {@code MarkerLifetimes}; {@code LimitWorld}, checked by {@code LoadCount} and
- *       {@code LimitProgress}.
+ *       FleetMutations}): {@code InvalidationWorld}, {@code OutboxWorld} and {@code
+ *       ChangeLogWorld}, checked by {@code Source} and {@code MarkerLifetimes}; {@code LimitWorld},
+ *       checked by {@code LoadCount} and {@code LimitProgress}.
  *   <li>{@code TrafficWorld} runs a {@code TrafficShape} on {@code TrafficApp}s and a {@code
  *       TrafficSource}. {@code SharingRules} and {@code WaitingRules} check its {@code
  *       TrafficHistory}, and {@code TrafficReport} compares it with the control.
