@@ -90,13 +90,7 @@ record Application(
         setup,
         shape,
         aside || (shape != Shape.SYNC && random.nextBoolean()),
-        aside
-            ? Transactions.IMMEDIATE
-            : oneOf(
-                random,
-                Transactions.IMMEDIATE,
-                oneOf(random, Transactions.values()),
-                oneOf(random, Transactions.values())),
+        drawTransactions(random, setup),
         shape.blocks() && random.nextInt(3) == 0,
         oneOf(random, 2, 10),
         random.nextBoolean(),
@@ -109,6 +103,19 @@ record Application(
         faults,
         random.nextBoolean(),
         refreshes && setup.isDirect());
+  }
+
+  private static Transactions drawTransactions(SplittableRandom random, Setup setup) {
+    if (setup.has(Feature.CACHE_ASIDE)) {
+      return Transactions.IMMEDIATE;
+    }
+    Transactions drawn =
+        oneOf(
+            random,
+            Transactions.IMMEDIATE,
+            oneOf(random, Transactions.values()),
+            oneOf(random, Transactions.values()));
+    return drawn == Transactions.NONE && setup.rollsBack() ? Transactions.DEFERRED : drawn;
   }
 
   private static List<Fault> drawFaults(SplittableRandom random) {

@@ -36,12 +36,14 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
 
 /** Turns a drawn application into Spring properties and beans. */
 record Beans(
     History history, Deployment redis, Database database, Executor workers, Duration timeout) {
 
   @EnableCaching
+  @EnableTransactionManagement
   static class Caching {
     @Bean
     CacheResolver byRequest(CacheManager manager) {
@@ -63,8 +65,9 @@ record Beans(
     context.registerBean(
         HikariDataSource.class, () -> database.newPool(history.application.pool()));
     context.registerBean(
-        DataSourceTransactionManager.class,
-        () -> new DataSourceTransactionManager(context.getBean(HikariDataSource.class)));
+        Transaction.Manager.class,
+        () -> new Transaction.Manager(context.getBean(HikariDataSource.class)));
+    context.registerBean(Transaction.Service.class, Transaction.Service::new);
     if (history.application.setup().hasTenants()) {
       Tenants.register(context, history.application, redis.port(), clientTimeout());
     }
@@ -97,13 +100,17 @@ record Beans(
             "spring.data.redis.client-type=" + (application.jedis() ? "jedis" : "lettuce"),
             "spring.data.redis.timeout=" + clientTimeout(),
             "paddock.enabled=" + history.withPaddock,
+            "paddock.outbox.enabled=" + history.hasOutbox(),
+            "paddock.outbox.name=catalog",
             "paddock.defaults.coordinate=" + application.setup().has(Feature.COORDINATED),
             // On a healthy Redis, a slow machine must not look like an outage or a hung load.
             "paddock.command-timeout=" + (application.healthy() ? Waits.LIMIT : timeout),
+            // Nor like a crashed writer, whose rows a relay would deliver a second time.
+            "paddock.outbox.poll-interval=" + (application.healthy() ? "1h" : "500ms"),
             "paddock.connect-timeout=" + Waits.LIMIT,
             "paddock.defaults.max-load-time=" + Waits.LIMIT.multipliedBy(5))
         .and(
-            IntStream.range(0, application.refreshes() ? Schedule.MAX_SCENES : 0)
+            IntStream.range(0, application.refreshes() ? Schedule.scenes(application) : 0)
                 .mapToObj(scene -> "paddock.caches.cache" + scene)
                 .flatMap(
                     cache ->

@@ -25,6 +25,9 @@ final class Call {
   volatile @Nullable Call commit;
 
   final AtomicInteger loads = new AtomicInteger();
+  /** When its transaction began, if it has one. */
+  volatile long transactionStart = NEVER;
+
   volatile long start = NEVER;
   volatile long end = NEVER;
   volatile long loadStart = NEVER;
@@ -66,6 +69,21 @@ final class Call {
 
   boolean inTransaction() {
     return step.is(Trait.IN_TRANSACTION);
+  }
+
+  boolean sharesTransactionWith(Call other) {
+    return inTransaction() && transactionStart == other.transactionStart;
+  }
+
+  /** Whether its transaction ends without a commit. */
+  boolean isUndone() {
+    Call last = commit;
+    return last != null && (last.step.is(Trait.ROLLED_BACK) || last.step.fails());
+  }
+
+  /** Whether it is a put, or a load that has a result. */
+  boolean stores() {
+    return is(Action.Kind.PUT) || (loaded() && !step.fails());
   }
 
   boolean ended() {

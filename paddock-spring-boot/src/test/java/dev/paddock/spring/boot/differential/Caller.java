@@ -29,6 +29,7 @@ final class Caller {
   private final CountDownLatch gate;
   private final CompletableFuture<Void> cancellation = new CompletableFuture<>();
   private volatile boolean atGate;
+  private long startNanos;
 
   Caller(History history, Database database, Node node, Call call) {
     this.history = history;
@@ -65,13 +66,17 @@ final class Caller {
   void run() {
     boolean inView =
         history.application.openInView() && !call.inTransaction() && call.parent == null;
-    record(inView ? this::invokeInView : this::invoke);
+    begin();
+    finish(inView ? this::invokeInView : this::invoke);
   }
 
-  /** Records the work as this call. */
-  void record(Callable<@Nullable String> work) {
-    long nanos = System.nanoTime();
+  void begin() {
+    startNanos = System.nanoTime();
     call.start = history.log(call + " starts");
+  }
+
+  /** Records the outcome of the work as that of this call, which has begun. */
+  void finish(Callable<@Nullable String> work) {
     String outcome;
     try {
       call.answer = Tenants.as(call.action.tenant(), work::call);
@@ -80,7 +85,7 @@ final class Caller {
       call.thrown = e instanceof ExecutionException ? e.getCause() : e;
       outcome = "throws " + call.thrown;
     }
-    call.took = Duration.ofNanos(System.nanoTime() - nanos);
+    call.took = Duration.ofNanos(System.nanoTime() - startNanos);
     call.end = history.log(call.name + " " + outcome + " after " + call.took.toMillis() + " ms");
   }
 

@@ -36,6 +36,7 @@ final class Database implements AutoCloseable {
 
   Database() {
     admin.execute("create table changes(tenant int, cache varchar, id varchar, version bigint)");
+    admin.execute("runscript from 'classpath:dev/paddock/jdbc/outbox-h2.sql'");
   }
 
   HikariDataSource newPool(int size) {

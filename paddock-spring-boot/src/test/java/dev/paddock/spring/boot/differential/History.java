@@ -43,6 +43,10 @@ final class History {
     this.withPaddock = withPaddock;
   }
 
+  boolean hasOutbox() {
+    return withPaddock && application.setup().has(Setup.Feature.OUTBOX);
+  }
+
   long tick() {
     return clock.incrementAndGet();
   }

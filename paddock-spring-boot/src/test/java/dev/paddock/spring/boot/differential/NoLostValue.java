@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.differential;
 
 import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Shape;
+import dev.paddock.spring.boot.differential.Application.Transactions;
 import dev.paddock.spring.boot.differential.Step.Trait;
 import java.util.List;
 import java.util.Optional;
@@ -30,10 +31,15 @@ final class NoLostValue implements Invariant {
     if (!missed || !read.answered() || read.action.isAbsent() || order.sawError(read)) {
       return Optional.empty();
     }
+    if (history.hasOutbox() && !history.application.healthy()) {
+      // After a fault, the outbox may repeat any eviction at any time.
+      return Optional.empty();
+    }
     return history
         .touching(read.action)
         .filter(store -> store.is(Kind.PUT) || isUndisturbedLoad(history, store))
         .filter(store -> order.visible(store, read) && !mayBeRemoved(history, store, read))
+        .filter(store -> !OutboxRules.mayRemove(history, store, read))
         .findFirst()
         .map(
             store ->
@@ -48,7 +54,7 @@ final class NoLostValue implements Invariant {
     return history
         .touching(read.action)
         .filter(other -> other.start < read.end && !other.equals(read) && !other.equals(store))
-        .filter(other -> mayRemove(history, other))
+        .filter(other -> mayRemove(history, other) && !(other.isUndone() && order.deferred(other)))
         .anyMatch(other -> !order.precedes(other, store) && !isOwnEviction(history, other, store));
   }
 
@@ -61,7 +67,7 @@ final class NoLostValue implements Invariant {
       // Removing a fenced value also removes one that was put meanwhile.
       return true;
     }
-    return (call.is(Kind.PUT) || (call.loaded() && !call.step.fails()))
+    return call.stores()
         && !history.application.healthy()
         && !new Ordering(history).succeeds(call);
   }
@@ -86,7 +92,15 @@ final class NoLostValue implements Invariant {
             .toList();
     // A load survives its own eviction only if it is the only one.
     return overlapping.stream().noneMatch(other -> other.action.isWrite())
-        || overlapping.stream().allMatch(other -> isOwnEviction(history, other, load));
+        || overlapping.stream().allMatch(other -> isOwnEviction(history, other, load))
+        || overlapping.stream().allMatch(other -> isEarlierInTransaction(history, other, load));
+  }
+
+  private static boolean isEarlierInTransaction(History history, Call call, Call load) {
+    return call.sharesTransactionWith(load)
+        && (!call.action.isWrite() || call.end < load.start)
+        && history.application.transactions() == Transactions.IMMEDIATE
+        && !history.application.backgroundWrites();
   }
 
   private static boolean isOver(History history, Call call, long time) {

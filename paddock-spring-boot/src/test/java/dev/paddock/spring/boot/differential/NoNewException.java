@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Limit;
 import java.util.stream.Stream;
 import org.springframework.dao.DataAccessException;
+import org.springframework.transaction.TransactionSystemException;
 
 /** A call throws only what plain Spring can throw there, or what an explicit limit asks for. */
 final class NoNewException implements Invariant {
@@ -28,6 +29,9 @@ final class NoNewException implements Invariant {
     if (thrown instanceof Database.QueryFailure) {
       // OwnOutcome checks whose it is.
       return call.is(Kind.READ);
+    }
+    if (thrown instanceof TransactionSystemException) {
+      return call.is(Kind.COMMIT) && call.step.fails();
     }
     if (thrown instanceof LoadFailedException) {
       return limit == Limit.COOL_DOWN;

@@ -35,6 +35,7 @@ final class NoStaleAnswer implements Invariant {
     return history
         .touching(read.action)
         .filter(write -> write.action.isWrite() && origin.version < write.version)
+        .filter(write -> !write.isUndone() || write.sharesTransactionWith(read))
         .filter(write -> order.visible(write, read))
         .filter(write -> order.precedes(origin, write) || fences(history, write, origin, read))
         .findFirst()

@@ -30,7 +30,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** One running instance of the application. */
 final class Node implements AutoCloseable {
   final JdbcTemplate jdbc;
-  final PlatformTransactionManager transactions;
+  final Transaction.Service transactions;
   private final History history;
   private final Deployment redis;
   private final ConfigurableApplicationContext context;
@@ -52,7 +52,7 @@ final class Node implements AutoCloseable {
                 history.withPaddock ? context.getBean(CacheAsideFactory.class) : null)
             : null;
     jdbc = new JdbcTemplate(context.getBean(DataSource.class));
-    transactions = context.getBean(PlatformTransactionManager.class);
+    transactions = context.getBean(Transaction.Service.class);
   }
 
   /** Calls the method of that kind and shape. A blocking method has ended when this returns. */

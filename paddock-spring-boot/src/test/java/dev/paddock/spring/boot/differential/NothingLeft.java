@@ -14,7 +14,9 @@ import java.util.stream.Stream;
 /** No thread, connection or lease record outlasts its grace period. */
 final class NothingLeft implements Invariant {
   /** Ten leases of the longest default length. */
-  private static final long MAX_GRACE_MILLIS = Duration.ofMinutes(50).toMillis();
+  private static final Duration MAX_GRACE = Duration.ofMinutes(50);
+
+  private static final Duration CHANGE_LOG_TTL = Duration.ofHours(1);
 
   @Override
   public Stream<String> violations(History history) {
@@ -26,9 +28,13 @@ final class NothingLeft implements Invariant {
         .filter(
             left ->
                 left.ttlMillis() < 0
-                    || left.ttlMillis() > MAX_GRACE_MILLIS
+                    || left.ttlMillis() > longestTtl(left).toMillis()
                     || isNeedless(history, left))
         .map(left -> "lease record left: " + left);
+  }
+
+  private static Duration longestTtl(LeaseRecord left) {
+    return left.name().startsWith("pdk:outbox:") ? CHANGE_LOG_TTL : MAX_GRACE;
   }
 
   /** A record may remain after waiters, a backoff, a write in a transaction or a fault. */

@@ -60,7 +60,8 @@ final class Ordering {
   /** Whether Redis has executed the write, or will execute it. */
   boolean succeeds(Call call) {
     Call commit = call.commit;
-    if (!call.answered() || issued(call) == NEVER || (commit != null && !commit.answered())) {
+    boolean cutShort = call.isUndone() ? deferred(call) : commit != null && !commit.answered();
+    if (!call.answered() || issued(call) == NEVER || cutShort) {
       return false;
     }
     if (application.backgroundWrites() && application.impatient()) {

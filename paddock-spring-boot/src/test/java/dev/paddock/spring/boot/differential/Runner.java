@@ -128,13 +128,13 @@ final class Runner {
       // A thread of its own, so that a late interrupt hits no other call.
       daemon(caller::run).start();
     } else if (step.action().kind() == Kind.COMMIT) {
-      transaction.commit(caller);
+      transaction.add(caller);
       transaction = null;
     } else {
       if (transaction == null) {
-        transaction = new Transaction(node);
+        transaction = new Transaction(history, node);
       }
-      transaction.run(caller);
+      transaction.add(caller);
     }
     if (!step.is(Trait.CONCURRENT)) {
       awaitRest(List.of(caller));

@@ -51,6 +51,11 @@ final class Scene {
     for (int i = 0; application.refreshes() && i < 2 * application.instances(); i++) {
       start(on(i / 2, homeTenant, action(Kind.READ, HOT)));
     }
+    if (application.setup().rollsBack() && random.nextInt(4) > 0) {
+      longTransaction();
+      finish();
+      return;
+    }
     switch (random.nextInt(6)) {
       case 0 -> writeDuringLoad();
       case 1 -> loadDuringTransaction();
@@ -142,6 +147,20 @@ final class Scene {
     read();
   }
 
+  /** Little follows it, because a later write would hide what its end has done. */
+  private void longTransaction() {
+    sometimes(this::read);
+    for (int calls = 2 + random.nextInt(4); calls > 0; calls--) {
+      boolean reads = application.shape().blocks() && random.nextInt(5) < 2;
+      inTransaction(reads ? action(Kind.READ, key()) : write());
+      if (random.nextInt(5) == 0) {
+        anything();
+      }
+    }
+    commit();
+    sometimes(() -> start(action(oneOf(random, Kind.READ, Kind.READ, Kind.PUT), key())));
+  }
+
   private void writeFromLoad() {
     nested();
     read();
@@ -208,7 +227,12 @@ final class Scene {
   private void commit() {
     if (inTransaction) {
       inTransaction = false;
-      start(new Action(Kind.COMMIT, home, homeTenant, cache, HOT), Trait.IN_TRANSACTION);
+      Action commit = new Action(Kind.COMMIT, home, homeTenant, cache, HOT);
+      if (application.setup().rollsBack() && random.nextBoolean()) {
+        start(commit, Trait.IN_TRANSACTION, oneOf(random, Trait.ROLLED_BACK, Trait.FAILING));
+      } else {
+        start(commit, Trait.IN_TRANSACTION);
+      }
     }
   }
 

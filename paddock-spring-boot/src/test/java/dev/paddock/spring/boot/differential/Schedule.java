@@ -11,11 +11,15 @@ import java.util.stream.Collectors;
 
 /** The steps of a run: several scenes, each on a cache of its own. */
 record Schedule(List<Step> steps) {
-  static final int MAX_SCENES = 6;
+  /** A scene costs far less than starting the application, and transactions have many forms. */
+  static int scenes(Application application) {
+    int usual = application.healthy() ? 6 : application.faults().size() + 2;
+    return application.setup().rollsBack() && application.healthy() ? 4 * usual : usual;
+  }
 
   static Schedule draw(SplittableRandom random, Application application) {
     List<Step> steps = new ArrayList<>();
-    int scenes = application.healthy() ? MAX_SCENES : application.faults().size() + 2;
+    int scenes = scenes(application);
     for (int number = 0; number < scenes; number++) {
       Scene scene = new Scene(random, application, "cache" + number, steps);
       if (number < application.faults().size()) {

@@ -30,7 +30,11 @@ record Setup(List<Feature> features) {
     /** Advice on Spring's connection factory picks the tenant's database. */
     ADVISED_FACTORY,
     /** The application writes in the background, and suffers only {@link Fault#LOST_REPLY}. */
-    LOST_REPLY
+    LOST_REPLY,
+    /** Transactions make several calls, and may roll back or fail at the commit. */
+    ROLLBACKS,
+    /** Draws the same as {@link #ROLLBACKS}, and Paddock's outbox is on. */
+    OUTBOX
   }
 
   /** Reads what {@link #toString} wrote. */
@@ -41,6 +45,9 @@ record Setup(List<Feature> features) {
   }
 
   static Setup draw(SplittableRandom random) {
+    if (random.nextInt(4) == 0) {
+      return parse(oneOf(random, "OUTBOX", "OUTBOX", "OUTBOX+CUSTOM_WRITER", "ROLLBACKS"));
+    }
     if (random.nextBoolean()) {
       return random.nextInt(4) == 0 ? new Setup(List.of(Feature.LOST_REPLY)) : PLAIN;
     }
@@ -51,6 +58,10 @@ record Setup(List<Feature> features) {
 
   boolean has(Feature feature) {
     return features.contains(feature);
+  }
+
+  boolean rollsBack() {
+    return has(Feature.ROLLBACKS) || has(Feature.OUTBOX);
   }
 
   boolean hasTenants() {

@@ -13,7 +13,7 @@ sealed interface Step {
   enum Trait {
     /** The load stops at a gate after its query, until a later step. */
     HELD,
-    /** The load throws. */
+    /** The load throws, or the database rejects the commit. */
     FAILING,
     /** The load throws because its caller may not see the row. */
     FORBIDDEN,
@@ -21,6 +21,8 @@ sealed interface Step {
     VETOED,
     /** The call is part of the open transaction, which it begins if there is none. */
     IN_TRANSACTION,
+    /** The transaction rolls back instead of committing. */
+    ROLLED_BACK,
     /** The next step does not wait for this call. */
     CONCURRENT
   }

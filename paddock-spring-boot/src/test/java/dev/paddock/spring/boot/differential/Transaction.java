@@ -4,42 +4,96 @@
  */
 package dev.paddock.spring.boot.differential;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Step.Trait;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.TransactionStatus;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 
-/** A database transaction that spans several steps, on a thread of its own. */
+/** A {@code @Transactional} method that spans several steps, on a thread of its own. */
 final class Transaction {
-  private final ExecutorService thread = Executors.newSingleThreadExecutor(Runner::daemon);
+  static class Service {
+    @Transactional
+    public void run(Runnable body) {
+      body.run();
+    }
+  }
+
+  /** Reports a rejected commit as JPA does, which leaves the outcome unknown to Spring. */
+  static final class Manager extends DataSourceTransactionManager {
+    private static final ThreadLocal<Boolean> REJECTS = ThreadLocal.withInitial(() -> false);
+
+    Manager(DataSource pool) {
+      super(pool);
+    }
+
+    @Override
+    protected void doCommit(DefaultTransactionStatus status) {
+      if (REJECTS.get()) {
+        doRollback(status);
+        throw new TransactionSystemException("The commit was rejected");
+      }
+      super.doCommit(status);
+    }
+  }
+
+  private final BlockingQueue<Caller> queue = new LinkedBlockingQueue<>();
   private final List<Call> calls = new ArrayList<>();
-  private final Node node;
-  private @Nullable TransactionStatus status;
+  private final long start;
 
-  Transaction(Node node) {
-    this.node = node;
-    thread.execute(
-        () -> status = node.transactions.getTransaction(TransactionDefinition.withDefaults()));
+  // Only the transaction's thread uses it.
+  private @Nullable Caller last;
+
+  Transaction(History history, Node node) {
+    start = history.tick();
+    Runner.daemon(() -> play(node)).start();
   }
 
-  void run(Caller caller) {
+  /** Makes the call after the earlier ones. A commit ends the method. */
+  void add(Caller caller) {
+    caller.call.transactionStart = start;
     calls.add(caller.call);
-    thread.execute(caller::run);
+    if (caller.call.is(Kind.COMMIT)) {
+      calls.forEach(call -> call.commit = caller.call);
+    }
+    queue.add(caller);
   }
 
-  void commit(Caller caller) {
-    calls.forEach(call -> call.commit = caller.call);
-    caller.call.commit = caller.call;
-    thread.execute(
-        () ->
-            caller.record(
-                () -> {
-                  node.transactions.commit(status);
-                  return null;
-                }));
-    thread.shutdown();
+  private void play(Node node) {
+    var method = new FutureTask<@Nullable String>(() -> node.transactions.run(this::body), null);
+    method.run();
+    requireNonNull(last).finish(method::get);
+  }
+
+  private void body() {
+    Caller next = take();
+    for (; !next.call.is(Kind.COMMIT); next = take()) {
+      next.run();
+    }
+    last = next;
+    next.begin();
+    Manager.REJECTS.set(next.call.step.fails());
+    if (next.call.step.is(Trait.ROLLED_BACK)) {
+      TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+    }
+  }
+
+  private Caller take() {
+    try {
+      return queue.take();
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
   }
 }
