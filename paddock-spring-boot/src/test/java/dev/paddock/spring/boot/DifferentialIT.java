@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.testkit.RedisServerProcess;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheErrorHandler;
@@ -33,6 +35,7 @@ import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.core.RedisTemplate;
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
 import org.springframework.data.redis.serializer.RedisSerializer;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -101,11 +104,54 @@ final class DifferentialIT {
   @ParameterizedTest
   @EnumSource
   void application_behavesAsWithoutPaddock(Setup setup) {
-    List<String> expected = trace(setup, false);
-    List<String> actual = trace(setup, true);
+    assertSame(trace(setup, false), trace(setup, true));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void cacheAside_behavesAsTheSameLogicByHand(String client) {
+    try (Instance instance =
+        new Instance(redis.port(), "spring.data.redis.client-type=" + client)) {
+      for (boolean transactionSupport : new boolean[] {false, true}) {
+        RedisTemplate<String, Object> template = new RedisTemplate<>();
+        template.setConnectionFactory(instance.context.getBean(RedisConnectionFactory.class));
+        template.setKeySerializer(RedisSerializer.string());
+        template.setEnableTransactionSupport(transactionSupport);
+        template.afterPropertiesSet();
+        var aside = instance.context.getBean(CacheAsideFactory.class).create("books", template);
+        assertSame(trace(new AsideCalls(template, null)), trace(new AsideCalls(template, aside)));
+      }
+    }
+  }
+
+  private static List<String> trace(AsideCalls calls) {
+    redis.console().command("FLUSHALL");
+    List<String> trace = new ArrayList<>();
+    Random random = new Random(SEED);
+    for (int i = 0; i < STEPS; i++) {
+      int count = 1 + random.nextInt(3);
+      sometimesInTransaction(
+          random,
+          () -> {
+            for (int call = 0; call < count; call++) {
+              calls.makeNext(random, trace);
+            }
+            return null;
+          },
+          trace);
+      trace.add(dump());
+    }
+    return trace;
+  }
+
+  private static String dump() {
+    return new String((byte[]) redis.console().command("EVAL", DUMP, 0), UTF_8);
+  }
+
+  private static void assertSame(List<String> expected, List<String> actual) {
     for (int i = 0; i < expected.size(); i++) {
       assertThat(actual.get(i))
-          .as("seed %d, after %s", SEED, expected.get(Math.max(0, i - 1)))
+          .as("seed %d, after %s", SEED, expected.subList(Math.max(0, i - 8), i))
           .isEqualTo(expected.get(i));
     }
   }
@@ -125,28 +171,8 @@ final class DifferentialIT {
       Random random = new Random(SEED);
       for (int i = 0; i < STEPS; i++) {
         Library.TENANT.set(random.nextBoolean() ? "north" : "south");
-        Supplier<Object> call = nextCall(instance, setup, random, trace);
-        int transaction = random.nextInt(4);
-        try {
-          trace.add(
-              "returned "
-                  + (transaction > 1
-                      ? call.get()
-                      : Instance.TRANSACTION.execute(
-                          status -> {
-                            if (transaction == 0) {
-                              status.setRollbackOnly();
-                            }
-                            return call.get();
-                          })));
-        } catch (RuntimeException e) {
-          trace.add(
-              "threw "
-                  + e.getClass()
-                  + " for "
-                  + NestedExceptionUtils.getMostSpecificCause(e).getClass());
-        }
-        trace.add(new String((byte[]) redis.console().command("EVAL", DUMP, 0), UTF_8));
+        sometimesInTransaction(random, nextCall(instance, setup, random, trace), trace);
+        trace.add(dump());
         trace.add(statistics(instance.cache("books")));
       }
       if (paddock) {
@@ -155,6 +181,30 @@ final class DifferentialIT {
       }
     }
     return trace;
+  }
+
+  private static void sometimesInTransaction(
+      Random random, Supplier<Object> call, List<String> trace) {
+    int transaction = random.nextInt(4);
+    try {
+      trace.add(
+          "returned "
+              + (transaction > 1
+                  ? call.get()
+                  : Instance.TRANSACTION.execute(
+                      status -> {
+                        if (transaction == 0) {
+                          status.setRollbackOnly();
+                        }
+                        return call.get();
+                      })));
+    } catch (RuntimeException e) {
+      trace.add(
+          "threw "
+              + e.getClass()
+              + " for "
+              + NestedExceptionUtils.getMostSpecificCause(e).getClass());
+    }
   }
 
   private static Supplier<Object> nextCall(

@@ -43,7 +43,7 @@ record Auditor(History history, List<Node> nodes) {
                 look.thrown == null
                     && NoStaleAnswer.check(history, look).isEmpty()
                     && NoLostValue.check(history, look).isEmpty()
-&& OutboxRules.check(history, look).isEmpty());
+                    && OutboxRules.check(history, look).isEmpty());
   }
 
   private List<Call> look(Step.Audit step) {

@@ -25,6 +25,7 @@ final class Call {
   volatile @Nullable Call commit;
 
   final AtomicInteger loads = new AtomicInteger();
+
   /** When its transaction began, if it has one. */
   volatile long transactionStart = NEVER;
 

@@ -67,9 +67,7 @@ final class NoLostValue implements Invariant {
       // Removing a fenced value also removes one that was put meanwhile.
       return true;
     }
-    return call.stores()
-        && !history.application.healthy()
-        && !new Ordering(history).succeeds(call);
+    return call.stores() && !history.application.healthy() && !new Ordering(history).succeeds(call);
   }
 
   private static boolean meetsWrite(History history, Call load) {

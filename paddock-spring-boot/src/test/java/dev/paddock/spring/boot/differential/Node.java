@@ -25,7 +25,6 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.data.redis.core.ReactiveStringRedisTemplate;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.transaction.PlatformTransactionManager;
 
 /** One running instance of the application. */
 final class Node implements AutoCloseable {
@@ -49,6 +48,7 @@ final class Node implements AutoCloseable {
             ? new AsideCatalog(
                 context.getBean(StringRedisTemplate.class),
                 new RecordingErrorHandler(history, instance),
+                history.application.setup().has(Feature.POLICIES),
                 history.withPaddock ? context.getBean(CacheAsideFactory.class) : null)
             : null;
     jdbc = new JdbcTemplate(context.getBean(DataSource.class));

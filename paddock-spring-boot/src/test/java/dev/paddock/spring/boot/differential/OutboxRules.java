@@ -41,7 +41,8 @@ final class OutboxRules implements Invariant {
         .map(
             write ->
                 "%s value: %s found '%s' after %s"
-                    .formatted(write.isUndone() ? "uncommitted" : "old", audit, audit.answer, write));
+                    .formatted(
+                        write.isUndone() ? "uncommitted" : "old", audit, audit.answer, write));
   }
 
   /**

@@ -98,6 +98,9 @@ final class Scene {
   /** Several callers wait for a load. It may give them nothing, and so may their own loads. */
   void drawCrowd() {
     String key = oneOf(random, HOT, HOT, Action.ABSENT);
+    if (application.setup().has(Feature.POLICIES)) {
+      start(action(Kind.EVICT, HOT));
+    }
     List<Trait> usual = ending();
     join(key, usual, Trait.HELD);
     repeat(4, () -> join(key, random.nextInt(4) == 0 ? ending() : usual, Trait.CONCURRENT));
@@ -108,7 +111,7 @@ final class Scene {
   }
 
   private List<Trait> ending() {
-    boolean vetoes = application.unless() && !application.setup().has(Feature.CACHE_ASIDE);
+    boolean vetoes = application.unless() && !application.setup().isPlainAside();
     return oneOf(
         random,
         List.of(),
@@ -260,7 +263,7 @@ final class Scene {
     int instance = random.nextInt(3) == 0 ? random.nextInt(application.instances()) : home;
     int tenant =
         application.setup().hasTenants() && random.nextBoolean() ? anyTenant() : homeTenant;
-    boolean lacksClear = kind == Kind.CLEAR && application.setup().has(Feature.CACHE_ASIDE);
+    boolean lacksClear = kind == Kind.CLEAR && application.setup().isPlainAside();
     return new Action(lacksClear ? Kind.EVICT : kind, instance, tenant, cache, key);
   }
 
@@ -281,6 +284,12 @@ final class Scene {
   private void add(Action action, @Nullable Action nested, Trait... traits) {
     Set<Trait> set = EnumSet.noneOf(Trait.class);
     set.addAll(List.of(traits));
+    if (action.kind() == Kind.EVICT
+        && application.setup().has(Feature.POLICIES)
+        && application.healthy()
+        && random.nextBoolean()) {
+      set.add(Trait.VETOED);
+    }
     Step.Start step = new Step.Start(steps.size(), action, set, nested);
     steps.add(step);
     if (step.is(Trait.HELD)) {

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.differential;
 
+import dev.paddock.spring.boot.differential.Setup.Feature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -13,8 +14,11 @@ import java.util.stream.Collectors;
 record Schedule(List<Step> steps) {
   /** A scene costs far less than starting the application, and transactions have many forms. */
   static int scenes(Application application) {
-    int usual = application.healthy() ? 6 : application.faults().size() + 2;
-    return application.setup().rollsBack() && application.healthy() ? 4 * usual : usual;
+    if (!application.healthy()) {
+      return application.faults().size() + 2;
+    }
+    Setup setup = application.setup();
+    return setup.rollsBack() ? 24 : setup.has(Feature.POLICIES) ? 12 : 6;
   }
 
   static Schedule draw(SplittableRandom random, Application application) {

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * How an application differs from one with annotations, Spring's cache writer and one Redis
@@ -21,6 +22,8 @@ record Setup(List<Feature> features) {
   enum Feature {
     /** Without Paddock, the application gets, loads and sets by hand. */
     CACHE_ASIDE,
+    /** Its cache-aside has a hit test and TTLs from the values, and deletes keys in bulk. */
+    POLICIES,
     /** The cache manager has a writer of the application's own. */
     CUSTOM_WRITER,
     /** The caches are home-made, and Paddock is asked to coordinate them. */
@@ -53,11 +56,24 @@ record Setup(List<Feature> features) {
     }
     Feature front = oneOf(random, Feature.CACHE_ASIDE, Feature.CUSTOM_WRITER, Feature.COORDINATED);
     Feature tenants = oneOf(random, Feature.ROUTING_FACTORY, Feature.ADVISED_FACTORY);
-    return new Setup(oneOf(random, List.of(front), List.of(tenants), List.of(front, tenants)));
+    Setup setup =
+        new Setup(oneOf(random, List.of(front), List.of(tenants), List.of(front, tenants)));
+    return setup.has(Feature.CACHE_ASIDE) && random.nextBoolean()
+        ? setup.and(Feature.POLICIES)
+        : setup;
+  }
+
+  private Setup and(Feature feature) {
+    return new Setup(Stream.concat(features.stream(), Stream.of(feature)).toList());
   }
 
   boolean has(Feature feature) {
     return features.contains(feature);
+  }
+
+  /** The plain methods of a cache-aside can neither veto a result nor clear. */
+  boolean isPlainAside() {
+    return has(Feature.CACHE_ASIDE) && !has(Feature.POLICIES);
   }
 
   boolean rollsBack() {

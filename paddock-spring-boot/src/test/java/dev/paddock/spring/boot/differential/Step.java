@@ -17,7 +17,10 @@ sealed interface Step {
     FAILING,
     /** The load throws because its caller may not see the row. */
     FORBIDDEN,
-    /** The load's result is one that {@code unless} rejects. */
+    /**
+     * The load's result is one that {@code unless} or the hit test rejects. An eviction stores such
+     * a value instead of deleting the key.
+     */
     VETOED,
     /** The call is part of the open transaction, which it begins if there is none. */
     IN_TRANSACTION,
