@@ -20,7 +20,10 @@ import org.springframework.data.redis.core.RedisTemplate;
  *
  * @param aside null to run the same logic by hand
  */
-record AsideCalls(RedisTemplate<String, Object> redis, @Nullable CacheAside<String, Object> aside) {
+record AsideCalls(
+    RedisTemplate<String, Object> redis,
+    @Nullable CacheAside<String, Object> aside,
+    Runnable maybeSwitch) {
   /** As a pattern, each of the last three matches other keys. */
   private static final List<String> KEYS = List.of("a", "b", "ab", "{c}1", "a*", "[ab]", "?");
 
@@ -41,11 +44,13 @@ record AsideCalls(RedisTemplate<String, Object> redis, @Nullable CacheAside<Stri
     Supplier<@Nullable List<?>> query =
         () -> {
           trace.add("loaded");
+          maybeSwitch.run();
           if (ending.equals("throws")) {
             throw new ArithmeticException();
           }
           return ending.equals("value") && value instanceof List<?> list ? list : null;
         };
+    maybeSwitch.run();
     switch (action) {
       case 0, 1 -> put(key, value);
       case 2 -> redis.opsForValue().set(key, value);

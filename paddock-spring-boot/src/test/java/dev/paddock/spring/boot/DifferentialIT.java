@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheErrorHandler;
@@ -44,11 +44,15 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Makes the same random calls to an application with and without Paddock, and compares answers,
  * exceptions, loads, statistics, and the keys, bytes and TTLs in Redis after each of them.
+ * Paddock's protection is switched between on, observe and off at random moments, also within
+ * calls.
  */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class DifferentialIT {
   private static final int STEPS = 200;
   private static final long SEED = Long.getLong("paddock.seed", 1);
+  private static final List<ProtectionMode> MODES =
+      List.of(ProtectionMode.ON, ProtectionMode.OBSERVE, ProtectionMode.ON, ProtectionMode.OFF);
   private static final String DUMP =
       """
       local rows = {}
@@ -108,19 +112,19 @@ final class DifferentialIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"lettuce", "jedis"})
-  void cacheAside_behavesAsTheSameLogicByHand(String client) {
+  @CsvSource({"lettuce, false", "lettuce, true", "jedis, false", "jedis, true"})
+  void cacheAside_behavesAsTheSameLogicByHand(String client, boolean transactionSupport) {
     try (Instance instance =
         new Instance(redis.port(), "spring.data.redis.client-type=" + client)) {
-      for (boolean transactionSupport : new boolean[] {false, true}) {
-        RedisTemplate<String, Object> template = new RedisTemplate<>();
-        template.setConnectionFactory(instance.context.getBean(RedisConnectionFactory.class));
-        template.setKeySerializer(RedisSerializer.string());
-        template.setEnableTransactionSupport(transactionSupport);
-        template.afterPropertiesSet();
-        var aside = instance.context.getBean(CacheAsideFactory.class).create("books", template);
-        assertSame(trace(new AsideCalls(template, null)), trace(new AsideCalls(template, aside)));
-      }
+      RedisTemplate<String, Object> template = new RedisTemplate<>();
+      template.setConnectionFactory(instance.context.getBean(RedisConnectionFactory.class));
+      template.setKeySerializer(RedisSerializer.string());
+      template.setEnableTransactionSupport(transactionSupport);
+      template.afterPropertiesSet();
+      var aside = instance.context.getBean(CacheAsideFactory.class).create("books", template);
+      assertSame(
+          trace(new AsideCalls(template, null, () -> {})),
+          trace(new AsideCalls(template, aside, switcher(instance))));
     }
   }
 
@@ -144,6 +148,17 @@ final class DifferentialIT {
     return trace;
   }
 
+  /** Has random numbers of its own, because the run without Paddock does not draw them. */
+  private static Runnable switcher(Instance instance) {
+    PaddockSwitch protection = instance.context.getBean(PaddockSwitch.class);
+    Random random = new Random(~SEED);
+    return () -> {
+      if (random.nextInt(8) == 0) {
+        protection.set("books", MODES.get(random.nextInt(MODES.size())));
+      }
+    };
+  }
+
   private static String dump() {
     return new String((byte[]) redis.console().command("EVAL", DUMP, 0), UTF_8);
   }
@@ -151,7 +166,7 @@ final class DifferentialIT {
   private static void assertSame(List<String> expected, List<String> actual) {
     for (int i = 0; i < expected.size(); i++) {
       assertThat(actual.get(i))
-          .as("seed %d, after %s", SEED, expected.subList(Math.max(0, i - 8), i))
+          .as("seed %d, after %s", SEED, expected.subList(Math.max(0, i - 14), i))
           .isEqualTo(expected.get(i));
     }
   }
@@ -164,19 +179,30 @@ final class DifferentialIT {
             redis.port(),
             Instance.manager(factory -> manager(setup, factory)),
             "paddock.enabled=" + paddock,
+            "paddock.defaults.protection=" + MODES.get(setup.ordinal() % MODES.size()),
             "spring.data.redis.client-type=" + (setup == Setup.JEDIS ? "jedis" : "lettuce"))) {
       if (setup == Setup.LENIENT_WITHOUT_NULLS) {
         instance.context.getBean(CacheInterceptor.class).setErrorHandler(recording(trace));
       }
       Random random = new Random(SEED);
+      Runnable maybeSwitch = paddock ? switcher(instance) : () -> {};
       for (int i = 0; i < STEPS; i++) {
         Library.TENANT.set(random.nextBoolean() ? "north" : "south");
-        sometimesInTransaction(random, nextCall(instance, setup, random, trace), trace);
+        Supplier<Object> call = nextCall(instance, setup, random, trace, maybeSwitch);
+        sometimesInTransaction(
+            random,
+            () -> {
+              Object result = call.get();
+              maybeSwitch.run();
+              return result;
+            },
+            trace);
         trace.add(dump());
         trace.add(statistics(instance.cache("books")));
       }
       if (paddock) {
         Library.TENANT.remove();
+        instance.context.getBean(PaddockSwitch.class).set("books", ProtectionMode.ON);
         Instance.assertHerdLoadsOnce(Shape.UNLESS, instance);
       }
     }
@@ -186,6 +212,7 @@ final class DifferentialIT {
   private static void sometimesInTransaction(
       Random random, Supplier<Object> call, List<String> trace) {
     int transaction = random.nextInt(4);
+    trace.add(List.of("rolls back", "commits", "alone", "alone").get(transaction));
     try {
       trace.add(
           "returned "
@@ -208,7 +235,7 @@ final class DifferentialIT {
   }
 
   private static Supplier<Object> nextCall(
-      Instance instance, Setup setup, Random random, List<String> trace) {
+      Instance instance, Setup setup, Random random, List<String> trace, Runnable maybeSwitch) {
     // Spring runs asynchronous methods on whichever thread is there, with or without thread-locals.
     boolean asynchronous = setup == Setup.DEFAULTS || setup == Setup.JEDIS;
     List<Shape> shapes =
@@ -220,6 +247,7 @@ final class DifferentialIT {
     Library.Query query =
         () -> {
           trace.add("loaded");
+          maybeSwitch.run();
           if ("fail".equals(result)) {
             throw new ArithmeticException();
           }

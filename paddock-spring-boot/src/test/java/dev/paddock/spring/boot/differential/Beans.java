@@ -99,6 +99,8 @@ record Beans(
             "spring.data.redis.client-type=" + (application.jedis() ? "jedis" : "lettuce"),
             "spring.data.redis.timeout=" + clientTimeout(),
             "paddock.enabled=" + history.withPaddock,
+            // Otherwise a wait that outlasts a switch to off would soon end by itself.
+            "paddock.defaults.adaptive-waiting=" + !application.setup().has(Feature.SWITCH),
             "paddock.outbox.enabled=" + history.hasOutbox(),
             "paddock.outbox.name=catalog",
             "paddock.defaults.coordinate=" + application.setup().has(Feature.COORDINATED),

@@ -30,9 +30,10 @@ final class History {
   final List<Call> calls = new CopyOnWriteArrayList<>();
   final List<Outage> outages = new CopyOnWriteArrayList<>();
   final List<CacheError> errors = new CopyOnWriteArrayList<>();
+  final Modes modes = new Modes();
   volatile List<LeaseRecord> records = List.of();
 
-  /** Descriptions of the threads and connections that outlasted their grace period. */
+  /** Descriptions of the threads, connections and waits that outlasted their grace period. */
   final List<String> leaks = new CopyOnWriteArrayList<>();
 
   private final AtomicLong clock = new AtomicLong();

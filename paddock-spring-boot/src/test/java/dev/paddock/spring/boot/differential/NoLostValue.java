@@ -81,6 +81,10 @@ final class NoLostValue implements Invariant {
     if (!load.loaded() || load.step.is(Trait.VETOED) || !history.application.healthy()) {
       return false;
     }
+    if (history.modes.wasOffFor(load)) {
+      // As in plain Spring, it has no lease to lose.
+      return true;
+    }
     List<Call> overlapping =
         history
             .touchingInAnyTenant(load.action)
@@ -96,15 +100,18 @@ final class NoLostValue implements Invariant {
 
   private static boolean isEarlierInTransaction(History history, Call call, Call load) {
     return call.sharesTransactionWith(load)
+        && history.modes.wasOnFor(call)
         && (!call.action.isWrite() || call.end < load.start)
         && history.application.transactions() == Transactions.IMMEDIATE
         && !history.application.backgroundWrites();
   }
 
   private static boolean isOver(History history, Call call, long time) {
+    // After a switch, a write revokes leases in the background.
+    boolean lingers = history.application.backgroundWrites() || !history.modes.wasOnFor(call);
     return !call.cancelled
         && new Ordering(history).committed(call) < time
-        && !(history.application.backgroundWrites() && call.action.isWrite());
+        && !(lingers && call.action.isWrite());
   }
 
   /** Whether a load evicted its own key, on its caller's thread and ahead of its fill. */

@@ -25,7 +25,9 @@ final class NoNewException implements Invariant {
 
   private static boolean isExpected(History history, Call call, Throwable thrown) {
     Limit limit =
-        history.withPaddock && call.is(Kind.READ) ? history.application.limit() : Limit.NONE;
+        history.withPaddock && call.is(Kind.READ) && !history.modes.wasOffFor(call)
+            ? history.application.limit()
+            : Limit.NONE;
     if (thrown instanceof Database.QueryFailure) {
       // OwnOutcome checks whose it is.
       return call.is(Kind.READ);

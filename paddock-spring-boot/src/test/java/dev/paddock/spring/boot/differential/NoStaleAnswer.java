@@ -46,6 +46,8 @@ final class NoStaleAnswer implements Invariant {
   private static boolean fences(History history, Call write, Call load, Call read) {
     Ordering order = new Ordering(history);
     if (!history.withPaddock
+        || !history.modes.wasOnFor(write)
+        || !history.modes.wasOnFor(load)
         || !history.application.healthy()
         || history.application.backgroundWrites()
         || !load.loaded()

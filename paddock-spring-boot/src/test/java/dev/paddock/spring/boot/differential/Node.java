@@ -7,6 +7,8 @@ package dev.paddock.spring.boot.differential;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.PaddockSwitch;
+import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Shape;
 import dev.paddock.spring.boot.differential.Catalog.Request;
@@ -30,6 +32,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 final class Node implements AutoCloseable {
   final JdbcTemplate jdbc;
   final Transaction.Service transactions;
+  private final int instance;
   private final History history;
   private final Deployment redis;
   private final ConfigurableApplicationContext context;
@@ -39,6 +42,7 @@ final class Node implements AutoCloseable {
   private final @Nullable AsideCatalog aside;
 
   Node(Beans beans, int instance) {
+    this.instance = instance;
     history = beans.history();
     redis = beans.redis();
     context = beans.start(instance);
@@ -140,7 +144,7 @@ final class Node implements AutoCloseable {
                     return key;
                   });
           invoke(Kind.READ, history.application.shape(), request).join();
-          return leased.get() == history.withPaddock;
+          return leased.get() == (history.withPaddock && history.modes.isOn(instance));
         });
   }
 
@@ -179,6 +183,10 @@ final class Node implements AutoCloseable {
                   }
                   return redis.holds(tenant, key);
                 }));
+  }
+
+  void switchTo(ProtectionMode mode) {
+    context.getBean(PaddockSwitch.class).setAll(mode);
   }
 
   void repoint() {

@@ -36,13 +36,22 @@ final class OutboxRules implements Invariant {
                         write ->
                             write.isUndone()
                                 ? origin.version == write.version
-                                : origin.version < write.version)
+                                : origin.version < write.version
+                                    && !mayStoreLate(history, origin, write))
                     .findFirst())
         .map(
             write ->
                 "%s value: %s found '%s' after %s"
                     .formatted(
                         write.isUndone() ? "uncommitted" : "old", audit, audit.answer, write));
+  }
+
+  /** Without protection, a load has no lease that the delivery could revoke. */
+  private static boolean mayStoreLate(History history, Call origin, Call write) {
+    return origin.loaded()
+        && !history.modes.wasOnFor(origin)
+        && (history.application.backgroundWrites()
+            || new Ordering(history).issued(origin) > commitStart(write));
   }
 
   /**

@@ -50,6 +50,7 @@ final class OwnOutcome implements Invariant {
 
   private static boolean backsOff(History history, Call call, @Nullable Call load) {
     return history.withPaddock
+        && !history.modes.wasOffFor(call)
         && history.application.limit() == Limit.COOL_DOWN
         && load != null
         && load.action.touches(call.action)

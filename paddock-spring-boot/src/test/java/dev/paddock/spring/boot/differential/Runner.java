@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.differential;
 
 import dev.paddock.spring.boot.differential.Action.Kind;
+import dev.paddock.spring.boot.differential.Setup.Feature;
 import dev.paddock.spring.boot.differential.Step.Trait;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -99,7 +100,9 @@ final class Runner {
     if (step instanceof Step.Start start) {
       start(start);
     } else if (step instanceof Step.Release release) {
-      if (bound != null && fault == null && !outageInScene) {
+      if (history.application.setup().has(Feature.SWITCH)) {
+        awaitUnprotectedCalls();
+      } else if (bound != null && fault == null && !outageInScene) {
         bound.beforeOpening(release.id(), history, callers.values());
       }
       callers.get(release.id()).release();
@@ -107,6 +110,10 @@ final class Runner {
     } else if (step instanceof Step.Cancel cancel) {
       callers.get(cancel.id()).cancel();
       awaitRest(List.copyOf(callers.values()));
+    } else if (step instanceof Step.Switch change && history.withPaddock) {
+      long start = history.tick();
+      nodes.get(change.instance()).switchTo(change.mode());
+      history.modes.add(change, start, history.log(change.toString()));
     } else if (step instanceof Step.Break broken) {
       begin(broken.fault());
     } else if (step instanceof Step.Heal heal) {
@@ -138,6 +145,22 @@ final class Runner {
     }
     if (!step.is(Trait.CONCURRENT)) {
       awaitRest(List.of(caller));
+    }
+  }
+
+  /** An instance that is off or observing lets no call wait for a held load. */
+  private void awaitUnprotectedCalls() {
+    Application application = history.application;
+    if (!application.healthy() || (application.openInView() && application.pool() == 2)) {
+      // Calls may wait for Redis, or for the connections of held loads.
+      return;
+    }
+    for (Caller caller : callers.values()) {
+      if (!history.modes.isOn(caller.call.action.instance())
+          && !Waits.within(Waits.GRACE, caller::rests)) {
+        history.leaks.add("wait without protection: " + caller.call + " did not go on");
+        return;
+      }
     }
   }
 

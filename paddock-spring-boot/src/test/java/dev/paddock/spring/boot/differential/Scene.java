@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.differential;
 
 import static dev.paddock.spring.boot.differential.Application.oneOf;
 
+import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Transactions;
 import dev.paddock.spring.boot.differential.Setup.Feature;
@@ -241,6 +242,7 @@ final class Scene {
 
   private void endHeldLoad() {
     if (!held.isEmpty()) {
+      maybeSwitch();
       int id = held.remove(random.nextInt(held.size())).id();
       steps.add(random.nextInt(4) == 0 ? new Step.Cancel(id) : new Step.Release(id));
     }
@@ -282,6 +284,7 @@ final class Scene {
   }
 
   private void add(Action action, @Nullable Action nested, Trait... traits) {
+    maybeSwitch();
     Set<Trait> set = EnumSet.noneOf(Trait.class);
     set.addAll(List.of(traits));
     if (action.kind() == Kind.EVICT
@@ -294,6 +297,16 @@ final class Scene {
     steps.add(step);
     if (step.is(Trait.HELD)) {
       held.add(step);
+    }
+  }
+
+  private void maybeSwitch() {
+    if (application.setup().has(Feature.SWITCH) && random.nextInt(4) == 0) {
+      ProtectionMode mode =
+          random.nextBoolean()
+              ? ProtectionMode.ON
+              : oneOf(random, ProtectionMode.OBSERVE, ProtectionMode.OFF);
+      steps.add(new Step.Switch(random.nextInt(application.instances()), mode));
     }
   }
 

@@ -18,7 +18,9 @@ record Schedule(List<Step> steps) {
       return application.faults().size() + 2;
     }
     Setup setup = application.setup();
-    return setup.rollsBack() ? 24 : setup.has(Feature.POLICIES) ? 12 : 6;
+    return setup.rollsBack()
+        ? 24
+        : setup.has(Feature.POLICIES) || setup.has(Feature.SWITCH) ? 12 : 6;
   }
 
   static Schedule draw(SplittableRandom random, Application application) {

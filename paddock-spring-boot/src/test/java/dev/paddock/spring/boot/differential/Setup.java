@@ -37,7 +37,9 @@ record Setup(List<Feature> features) {
     /** Transactions make several calls, and may roll back or fail at the commit. */
     ROLLBACKS,
     /** Draws the same as {@link #ROLLBACKS}, and Paddock's outbox is on. */
-    OUTBOX
+    OUTBOX,
+    /** Each instance's protection is switched between on, observe and off at random moments. */
+    SWITCH
   }
 
   /** Reads what {@link #toString} wrote. */
@@ -48,6 +50,11 @@ record Setup(List<Feature> features) {
   }
 
   static Setup draw(SplittableRandom random) {
+    Setup setup = drawUnswitched(random);
+    return random.nextInt(3) == 0 ? setup.and(Feature.SWITCH) : setup;
+  }
+
+  private static Setup drawUnswitched(SplittableRandom random) {
     if (random.nextInt(4) == 0) {
       return parse(oneOf(random, "OUTBOX", "OUTBOX", "OUTBOX+CUSTOM_WRITER", "ROLLBACKS"));
     }

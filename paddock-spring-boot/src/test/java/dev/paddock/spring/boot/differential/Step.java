@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.differential;
 
+import dev.paddock.spring.boot.ProtectionMode;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,9 @@ sealed interface Step {
 
   /** Interrupts or cancels the caller of a held load, then opens the gate. */
   record Cancel(int id) implements Step {}
+
+  /** Sets the mode of an instance's caches. Without Paddock it does nothing. */
+  record Switch(int instance, ProtectionMode mode) implements Step {}
 
   record Break(Fault fault) implements Step {}
 
