@@ -26,18 +26,14 @@ final class SchedulesIT {
     "4, absent rows and a method that evicts its own key",
     "167, a load that runs across the commit of an eviction",
     "1747, a reactive put after a clear",
-    "511, a cancelled load with a failure backoff",
     "840, a subscription on Jedis when the application stops",
     "4491, open-in-view with a small pool and a load limit",
     "7557, failing and cancelled futures with a failure backoff",
     "17059, a put and a read while Redis stalls",
     "2791, an eviction on Jedis while Redis stalls",
-    "3732, concurrent reads while Redis stalls",
     "1078, a put after a refused clear",
     "44, Redis restarts and then is full",
     "192, the connection factory moves to another server",
-    "274, the connection factory moves with background writes",
-    "206, Sentinel fails over",
     "58, connection factories are rebuilt",
   })
   void schedule_fixedSeed_isNoWorseWithPaddock(long seed) {
@@ -47,18 +43,19 @@ final class SchedulesIT {
   @Tag("ci")
   @ParameterizedTest(name = "seed {0}, {1}: {2}")
   @CsvSource({
-    "6, CACHE_ASIDE, a delete during a load",
     "25, CACHE_ASIDE, Redis stalls",
     "6, CUSTOM_WRITER, another instance evicts during a load",
     "6, COORDINATED, another instance evicts during a load",
     "33, ROUTING_FACTORY, tenants miss one key together",
-    "63, ROUTING_FACTORY, a tenant's load fails with a failure backoff",
-    "1, CACHE_ASIDE+ROUTING_FACTORY, tenants miss one key together",
-    "57, COORDINATED+ROUTING_FACTORY, Redis restarts and then stalls",
     "46, ADVISED_FACTORY, a tenant clears during a load",
     "1, CACHE_ASIDE+ADVISED_FACTORY, tenants miss one key together",
-    "2, LOST_REPLY, a put after one that got no reply",
     "14, LOST_REPLY, a put whose revocation gets no reply",
+    "4, OUTBOX, a put after a clear in one transaction and commits that fail",
+    "32, OUTBOX, a deferred put and a fill of its key",
+    "5, OUTBOX+SWITCH, an observed sync load is rolled back",
+    "33, SWITCH, callers are waiting when protection goes off",
+    "4, CACHE_ASIDE+POLICIES+SWITCH, rejected values and bulk deletes on Lettuce",
+    "6, CACHE_ASIDE+ROUTING_FACTORY+POLICIES, a tenant deletes a pattern on Jedis",
   })
   void schedule_fixedSeedWithAnotherSetup_isNoWorseWithPaddock(long seed, String setup) {
     new Comparison(seed, Setup.parse(setup), false, null).verify();
@@ -80,6 +77,25 @@ final class SchedulesIT {
     BoundedWait bound = new BoundedWait();
     new Comparison(seed, Setup.PLAIN, false, bound).verify();
     assertThat(bound.wasChecked()).as("a call waited for a hung load").isTrue();
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "seed {0}, {1}: {2}")
+  @CsvSource({
+    "511, PLAIN, a cancelled load with a failure backoff",
+    "3732, PLAIN, concurrent reads while Redis stalls",
+    "274, PLAIN, the connection factory moves with background writes",
+    "206, PLAIN, Sentinel fails over",
+    "6, CACHE_ASIDE, a delete during a load",
+    "63, ROUTING_FACTORY, a tenant's load fails with a failure backoff",
+    "1, CACHE_ASIDE+ROUTING_FACTORY, tenants miss one key together",
+    "57, COORDINATED+ROUTING_FACTORY, Redis restarts and then stalls",
+    "2, LOST_REPLY, a put after one that got no reply",
+    "13, OUTBOX, connection factories are rebuilt",
+    "6, OUTBOX+CUSTOM_WRITER, two instances on Jedis",
+  })
+  void schedule_furtherFixedSeed_isNoWorseWithPaddock(long seed, String setup) {
+    new Comparison(seed, Setup.parse(setup), false, null).verify();
   }
 
   @Tag("full")
