@@ -923,7 +923,6 @@ final class AdoptionIT {
     assertThat(endpoint.one("shelf:top")).containsEntry("mode", "adopted");
     assertThat(endpoint.one("books").get("settings"))
         .asString()
-        .contains("max-wait=PT7H", "cool-down=PT0S")
-        .doesNotContain("time-to-live");
+        .contains("max-wait=PT7H", "cool-down=PT0S", "time-to-live=none");
   }
 }

@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * One cache's row of the report.
  *
- * @param adoptedName its name in the application; null for one of Paddock's own caches
+ * @param adopted false for one of Paddock's own caches
  */
 record CacheReport(
     Paddock paddock,
     Cache<?, ?> engine,
-    @Nullable String adoptedName,
+    boolean adopted,
     ProtectionMode protection,
     Map<String, Object> settings,
     Figures figures,

@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;
 import dev.paddock.CacheConfiguration;
@@ -136,17 +135,16 @@ public final class PaddockEndpoint {
       return forbidden();
     }
     ProtectionMode mode = mode(protection);
-    CacheReport known = caches().get(CacheOptions.engineName(cache));
-    if (known != null && known.adoptedName() == null) {
+    Map<String, CacheReport> caches = caches();
+    CacheReport known = caches.getOrDefault(cache, caches.get(CacheOptions.engineName(cache)));
+    if (known != null && !known.adopted()) {
       throw new InvalidEndpointRequestException(
           "the cache is one of Paddock's own", "Paddock's own caches are always protected");
     }
     if (known == null && !isDeclared(cache)) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
-    beans
-        .getBean(PaddockSwitch.class)
-        .set(known == null ? cache : requireNonNull(known.adoptedName()), mode);
+    beans.getBean(PaddockSwitch.class).set(cache, mode);
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
@@ -186,7 +184,7 @@ public final class PaddockEndpoint {
     if (known == null) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
-    if (known.adoptedName() != null) {
+    if (known.adopted()) {
       throw new InvalidEndpointRequestException(
           "the cache is adopted",
           "evict through its cache manager, or DELETE /actuator/caches/{cache}");
@@ -253,7 +251,7 @@ public final class PaddockEndpoint {
     hot.put("mostContended", top(cache, hotKeys::mostContended));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("enabled", cache.isEnabled());
-    all.put("mode", known.adoptedName() == null ? "native" : "adopted");
+    all.put("mode", known.adopted() ? "adopted" : "native");
     all.put("protection", known.protectionName());
     all.put("report", known.describe());
     all.put("settings", known.settings());

@@ -47,7 +47,7 @@ final class Reports {
             .collect(Collectors.groupingBy(HotKeys.HotKey::cache));
   }
 
-  /** Returns the reports by the caches' names in the engine. */
+  /** Returns the reports by cache name, which is escaped for Paddock's own caches. */
   static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans, HotKeys hotKeys) {
     return new Reports(beans, hotKeys).all();
   }
@@ -73,9 +73,9 @@ final class Reports {
                     .forEach(
                         cache ->
                             all.compute(
-                                cache.engine().name(),
+                                cache.name(),
                                 (name, same) ->
-                                    same != null && same.adoptedName() == null
+                                    same != null && !same.adopted()
                                         ? same
                                         : adopted(
                                             store.paddock(),
@@ -95,7 +95,7 @@ final class Reports {
             : Advice.of(
                 subject(name, false, cache, ProtectionMode.ON, config.timeToLive(), true), figures);
     return new CacheReport(
-        paddock, cache, null, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
+        paddock, cache, false, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
   }
 
   /** A name has an engine for each connection factory. They share counts, but not observations. */
@@ -127,7 +127,7 @@ final class Reports {
             changeable,
             expiry != null && expiry.mayRefresh());
     return new CacheReport(
-        paddock, cache.engine(), cache.name(), mode, settings, figures, Advice.of(subject, basis));
+        paddock, cache.engine(), true, mode, settings, figures, Advice.of(subject, basis));
   }
 
   private Advice.Subject subject(
