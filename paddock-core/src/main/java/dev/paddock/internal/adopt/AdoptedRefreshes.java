@@ -6,6 +6,7 @@ package dev.paddock.internal.adopt;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.KeysInUse.KeyState;
+import dev.paddock.internal.adopt.KeysInUse.Sighting;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
@@ -170,12 +171,19 @@ final class AdoptedRefreshes implements Refreshes {
     private final byte[] hit;
     private final boolean blocking;
     private final long startNanos = env.nanoTime();
+    private final @Nullable Sighting replaced;
     private volatile long grantedNanos;
 
     Refresh(KeyState state, byte[] hit, boolean blocking) {
       this.blocking = blocking;
       this.state = state;
       this.hit = hit;
+      this.replaced = state.sighting;
+    }
+
+    @Override
+    public boolean isTooLate() {
+      return replaced != null && replaced.hasExpired(env.nanoTime());
     }
 
     @Override

@@ -20,7 +20,11 @@ final class KeysInUse {
   private static final int WAYS = 4;
 
   /** How much of its TTL a value had left when this process first learned of it. */
-  record Sighting(long atNanos, long leftNanos) {}
+  record Sighting(long atNanos, long leftNanos) {
+    boolean hasExpired(long nowNanos) {
+      return nowNanos - atNanos >= leftNanos;
+    }
+  }
 
   /** The state of one key. */
   static final class KeyState {

@@ -49,7 +49,7 @@ final class SelfReads {
    */
   boolean suspects(KeyState key, long loadNanos, long nowNanos) {
     Sighting doomed = key.doomed;
-    if (doomed != null && nowNanos - doomed.atNanos() < doomed.leftNanos()) {
+    if (doomed != null && !doomed.hasExpired(nowNanos)) {
       return true;
     }
     boolean quick = isQuick(key, loadNanos);

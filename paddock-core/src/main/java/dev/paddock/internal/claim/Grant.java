@@ -36,6 +36,9 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Whether the load has no lease because the store failed or was not asked. */
   boolean isDegraded();
 
+  /** Whether the load is an early refresh, and the value that it replaces has expired by now. */
+  boolean isTooLate();
+
   /** Loads that start in this scope count as nested, and share this load's permit. */
   Executor scope();
 

@@ -243,15 +243,22 @@ public final class ClaimLoop<V> {
     return new Step<>(new OpenLoad(key, parent, grant, kind, scope), null);
   }
 
+  /** Returns the hit that a refresh falls back on. Once that has expired, the call is a miss. */
+  private AppKey.@Nullable Hit<V> fallback(OpenLoad load) {
+    return hit == null || load.grant().isTooLate() ? null : hit;
+  }
+
   private @Nullable V result(OpenLoad load, @Nullable V value) {
-    return hit != null && load.filled() == null ? hit.value() : value;
+    AppKey.Hit<V> old = load.filled() == null ? fallback(load) : null;
+    return old == null ? value : old.value();
   }
 
   /** Without Paddock a refresh would have been a hit, so its failure does not reach the caller. */
-  private boolean hides(Throwable failure) {
-    return hit != null
-        && !(failure instanceof VirtualMachineError
-            || failure.getCause() instanceof VirtualMachineError);
+  private AppKey.@Nullable Hit<V> hiding(OpenLoad load, Throwable failure) {
+    return failure instanceof VirtualMachineError
+            || failure.getCause() instanceof VirtualMachineError
+        ? null
+        : fallback(load);
   }
 
   /** Waits and loads on this thread. */
@@ -273,13 +280,14 @@ public final class ClaimLoop<V> {
       value = loader.load(load);
     } catch (Throwable e) {
       load.close(e, Thread.currentThread().isInterrupted()).join();
-      if (!hides(e)) {
+      AppKey.Hit<V> old = hiding(load, e);
+      if (old == null) {
         throw e;
       }
       if (e instanceof InterruptedException || e.getCause() instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      return requireNonNull(hit).value();
+      return old.value();
     }
     load.close(null, false).join();
     return result(load, value);
@@ -326,9 +334,13 @@ public final class ClaimLoop<V> {
               // A method may also give up by itself with a CancellationException. That is a
               // failure.
               load.close(failure, left.isDone() && failure instanceof CancellationException);
-              return failure != null && !hides(failure)
+              if (failure == null) {
+                return CompletableFuture.<@Nullable V>completedFuture(result(load, value));
+              }
+              AppKey.Hit<V> old = hiding(load, failure);
+              return old == null
                   ? loaded
-                  : CompletableFuture.<@Nullable V>completedFuture(result(load, value));
+                  : CompletableFuture.<@Nullable V>completedFuture(old.value());
             })
         .thenCompose(result -> result);
   }

@@ -16,6 +16,11 @@ public interface GrantObserver {
     return true;
   }
 
+  /** Whether the load is a refresh, and the value that it replaces has expired by now. */
+  default boolean isTooLate() {
+    return false;
+  }
+
   /** The load has ended; the TTL is that of its fill, if it had one. */
   void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos);
 }

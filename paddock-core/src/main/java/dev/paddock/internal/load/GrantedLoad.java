@@ -89,6 +89,11 @@ public final class GrantedLoad<K, V> implements Grant {
   }
 
   @Override
+  public boolean isTooLate() {
+    return observer.isTooLate();
+  }
+
+  @Override
   public Executor scope() {
     return scope;
   }

@@ -22,9 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An early refresh whose method misses another cache, which has a load limit. */
+/**
+ * What the caller of an early refresh gets, also if its method misses a cache with a load limit.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
-final class NestedRefreshTest {
+final class RefreshingCallerTest {
   private static final Duration TTL = Duration.ofSeconds(10);
 
   private final Fleet fleet = new Fleet();
@@ -83,6 +85,19 @@ final class NestedRefreshTest {
     CompletableFuture<String> result = call(new Key(pages.cache, "page"), null, hit, method);
     fleet.advance(Duration.ofMillis(50));
     return result;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void failedRefresh_returnsItsHit_onlyUntilThatExpires(int seconds) {
+    CompletableFuture<String> source = new CompletableFuture<>();
+    CompletableFuture<String> result = refresh(load -> source);
+    fleet.advance(Duration.ofSeconds(seconds));
+    source.completeExceptionally(new IllegalStateException("down"));
+    fleet.advance(Duration.ofMillis(50));
+
+    assertThat(result.exceptionally(failure -> failure.getCause().getMessage()))
+        .isCompletedWithValue(seconds < 4 ? "old" : "down");
   }
 
   private CompletableFuture<String> part(OpenLoad parent) {
