@@ -59,6 +59,13 @@ final class PassThroughTest {
             "get[a]", "set[a, loaded, PT1H]", "set[b, put]", "delete[c]", "delete[[d, e]]");
   }
 
+  @Test
+  void deleteMatching_onAMockedTemplate_callsExecute() {
+    CacheAsideFactory.passThrough().create("names", mock()).deleteMatching("name:*");
+
+    assertThat(calls).singleElement().asString().startsWith("execute[");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"test.autoconfigure.data.redis", "data.redis.test.autoconfigure"})
   void dataRedisTest_importsAFactory_thatSurvivesABadProperty(String slice) throws IOException {

@@ -230,7 +230,7 @@ final class TemplateKey<K, V> extends AsideKey<V> {
 
   @Override
   public void deleteMatching() {
-    new TemplateSweep(template, bytes()).run(() -> isManaged(holder()));
+    new TemplateSweep(template, this::bytes).run(() -> isManaged(holder()));
   }
 
   @Override

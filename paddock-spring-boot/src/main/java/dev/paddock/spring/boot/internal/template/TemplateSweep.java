@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.template;
 
-
 import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.claim.Deleter.Sweep;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
@@ -12,6 +11,7 @@ import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.InvalidDataAccessApiUsageException;
 import org.springframework.data.redis.connection.RedisConnection;
@@ -19,8 +19,7 @@ import org.springframework.data.redis.core.RedisCallback;
 import org.springframework.data.redis.core.RedisTemplate;
 
 /** Deletes the keys that match a pattern on a template's own connection. */
-@SuppressWarnings("ArrayRecordComponent") // Never compared.
-record TemplateSweep(RedisTemplate<?, ?> template, byte[] pattern) {
+record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
   /**
    * Lists and deletes.
    *
@@ -47,13 +46,13 @@ record TemplateSweep(RedisTemplate<?, ?> template, byte[] pattern) {
   private void sweep(RedisConnection lister, RedisConnection deleter) {
     Iterator<byte[]> keys;
     try {
-      keys = FactoryDeleter.list(lister, pattern, FactoryDeleter.BATCH);
+      keys = FactoryDeleter.list(lister, pattern.get(), FactoryDeleter.BATCH);
     } catch (DataAccessException e) {
       if (FactoryRoute.isOutage(e)) {
         throw e;
       }
       // Jedis refuses SCAN on a cluster, and so may an ACL.
-      keys = FactoryDeleter.list(lister, pattern, 0);
+      keys = FactoryDeleter.list(lister, pattern.get(), 0);
     }
     FactoryDeleter.sweep(
         keys,
