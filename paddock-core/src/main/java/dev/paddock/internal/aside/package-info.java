@@ -6,8 +6,8 @@
 /**
  * Cache-aside on an application's own keys: a front on {@code claim}, for Java and Spring.
  *
- * <p>{@code AsideRead} reads and {@code AsideWrite} writes. Each Redis client implements {@code
- * AsideKey}.
+ * <p>{@code AsideRead} reads, or {@code PlainRead} while protection is off, and {@code AsideWrite}
+ * writes. Each Redis client implements {@code AsideKey}.
  */
 @NullMarked
 package dev.paddock.internal.aside;

@@ -11,7 +11,8 @@
  *   <li>A {@code CallFrame} carries a call past the application's decorators.
  *   <li>{@code CacheTransaction} holds what waits for a commit, and {@code CommitRevocations}
  *       revokes leases there.
- *   <li>{@code CacheOptions} and {@code LoadLimits} apply the properties.
+ *   <li>{@code CacheOptions} and {@code LoadLimits} apply the properties, and {@code
+ *       PropertyBinding} accepts them as people type them.
  * </ul>
  */
 @NullMarked

@@ -9,6 +9,8 @@
  * handler can't be asked what it will do, so a cache's reads are rejected only once one of its
  * callers has carried on in this outage. The probe is an EXISTS, because repeating a large read
  * could keep a slow connection busy for good.
+ *
+ * <p>{@code ProtectionSwitch} tells each engine whether its cache is protected, observed or off.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.engine;
