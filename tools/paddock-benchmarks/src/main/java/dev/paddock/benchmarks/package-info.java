@@ -47,6 +47,8 @@
  *       cached keys, and evict 10,000 keys one by one, until the keys are gone. CPU time and
  *       allocation cover the application's Java threads, but not the JIT compiler, the garbage
  *       collector or Redis.
+ *   <li>{@code spring-observe}: The hits and misses of {@code spring-cost}, with protection
+ *       observed or off.
  *   <li>{@code spring-wait}: Twenty threads call a 200 ms method whose result is never cached, with
  *       a new key for each sample.
  *   <li>{@code recovery}: A key that stays uncached counts as 20 s, and the target is three query
