@@ -23,14 +23,11 @@ final class SchedulesIT {
   @Tag("ci")
   @ParameterizedTest(name = "seed {0}: {1}")
   @CsvSource({
-    "4, absent rows and a method that evicts its own key",
     "167, a load that runs across the commit of an eviction",
     "1747, a reactive put after a clear",
     "840, a subscription on Jedis when the application stops",
     "4491, open-in-view with a small pool and a load limit",
-    "7557, failing and cancelled futures with a failure backoff",
     "17059, a put and a read while Redis stalls",
-    "2791, an eviction on Jedis while Redis stalls",
     "1078, a put after a refused clear",
     "44, Redis restarts and then is full",
     "192, the connection factory moves to another server",
@@ -82,6 +79,9 @@ final class SchedulesIT {
   @Tag("full")
   @ParameterizedTest(name = "seed {0}, {1}: {2}")
   @CsvSource({
+    "4, PLAIN, absent rows and a method that evicts its own key",
+    "7557, PLAIN, failing and cancelled futures with a failure backoff",
+    "2791, PLAIN, an eviction on Jedis while Redis stalls",
     "511, PLAIN, a cancelled load with a failure backoff",
     "3732, PLAIN, concurrent reads while Redis stalls",
     "274, PLAIN, the connection factory moves with background writes",
