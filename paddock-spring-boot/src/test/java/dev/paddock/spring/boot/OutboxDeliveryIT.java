@@ -6,6 +6,7 @@ package dev.paddock.spring.boot;
 
 import static dev.paddock.spring.boot.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.partitioningBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.claim.ChangeLog;
@@ -27,9 +28,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
@@ -215,15 +216,14 @@ final class OutboxDeliveryIT {
   void shardOfTheLogHangs_otherShardsAreCachedAndDelivered() {
     RedisClusterProcess cluster = startOnCluster("--cluster-node-timeout", "600000");
     RedisServerProcess hung = cluster.masterOf(ChangeLog.KEY.getBytes(UTF_8));
-    List<String> ids =
+    Predicate<String> healthy = key -> cluster.masterOf(key.getBytes(UTF_8)) != hung;
+    Map<Boolean, List<String>> byOtherLease =
         IntStream.range(0, 100)
             .mapToObj(String::valueOf)
-            .filter(
-                id ->
-                    Stream.of("prices::", "pdk:adopted:signal:prices::")
-                        .allMatch(name -> cluster.masterOf((name + id).getBytes(UTF_8)) != hung))
-            .toList();
-    prices.change(ids.get(0));
+            .filter(id -> healthy.test("prices::" + id))
+            .collect(partitioningBy(id -> healthy.test("pdk:adopted:signal:prices::" + id)));
+    List<String> ids = byOtherLease.get(true);
+    prices.change(byOtherLease.get(false).get(0));
     awaitSettled();
 
     List<String> logged = new CopyOnWriteArrayList<>();
@@ -234,6 +234,9 @@ final class OutboxDeliveryIT {
     hung.pause();
     try {
       prices.change(ids.get(0));
+      awaitSettled();
+      new JdbcTemplate(database).update("UPDATE paddock_outbox SET state = 0, due_at = 0");
+      awaitSettled();
       prices.replace(ids.get(1), "kept", () -> {});
       inSnapshot(() -> prices.find(ids.get(2), "kept"));
 

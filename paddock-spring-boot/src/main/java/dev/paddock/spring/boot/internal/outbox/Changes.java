@@ -33,13 +33,14 @@ final class Changes {
 
   private final Invalidator invalidator;
   private final ChangeLog log;
+  private final boolean cluster;
 
   /** Not null for adopted caches, which may share keys and so have no space of their own. */
   private final @Nullable Deleter adopted;
 
   Changes(Paddock paddock, @Nullable KeyDeleter adopted) {
     this.invalidator = paddock.invalidator();
-    boolean cluster = adopted != null && FactoryStores.mayBeCluster(adopted.route.factory());
+    this.cluster = adopted != null && FactoryStores.mayBeCluster(adopted.route.factory());
     this.log = ChangeLog.open(paddock, cluster, RedisDeleter::refusesScripts);
     this.adopted = adopted;
   }
@@ -84,7 +85,12 @@ final class Changes {
     if (adopted == null) {
       return byEngine.get();
     }
-    CompletionStage<?> evicted = adopted.evict(KeyRange.key(invalidation.subject()));
+    KeyRange key = KeyRange.key(invalidation.subject());
+    // The other route's lease may be on the shard that has failed.
+    CompletionStage<?> evicted =
+        cluster && !log.isAvailable()
+            ? adopted.revoke(List.of(key)).thenCompose(done -> adopted.delete(key.bytes(), null))
+            : adopted.evict(key);
     return evicted
         .thenApply(done -> true)
         .exceptionallyCompose(
