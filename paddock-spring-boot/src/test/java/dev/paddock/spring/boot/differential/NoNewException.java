@@ -9,6 +9,7 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Limit;
+import dev.paddock.spring.boot.differential.Setup.Feature;
 import java.util.stream.Stream;
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.TransactionSystemException;
@@ -63,8 +64,14 @@ final class NoNewException implements Invariant {
 
   private static boolean mayMeetRedisError(History history, Call call) {
     Application application = history.application;
-    // An audit has been retried for long. Writes after a commit bypass the error handler.
-    if (call.is(Kind.AUDIT) || (application.lenient() && !call.is(Kind.COMMIT))) {
+    // Writes after a commit bypass the error handler, and so does an unprotected cache-aside's get.
+    boolean unhandled =
+        call.is(Kind.COMMIT)
+            || (application.setup().has(Feature.CACHE_ASIDE)
+                && call.is(Kind.READ)
+                && !history.modes.wasOnFor(call));
+    // An audit has been retried for long.
+    if (call.is(Kind.AUDIT) || (application.lenient() && !unhandled)) {
       return false;
     }
     // A pool can hand out a broken connection long after the server is back.
