@@ -31,6 +31,7 @@ import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -48,7 +49,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final BooleanSupplier enabled;
   private final @Nullable AdoptedRefreshes refreshes;
   private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
-  private final Set<Claim> unanswered = ConcurrentHashMap.newKeySet();
+  private final Set<ClaimCall<K, V>> unanswered = ConcurrentHashMap.newKeySet();
   private final Observation observation;
   private volatile @Nullable Bypass bypass;
   private volatile boolean readsFail;
@@ -156,7 +157,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   public void setBypass(@Nullable Bypass next) {
     bypass = next;
     if (next != null) {
-      unanswered.forEach(claim -> claim.answer().complete(new Claim.Unstored(null)));
+      unanswered.forEach(ClaimCall::release);
     }
   }
 
@@ -196,7 +197,15 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private boolean admit(ClaimCall<K, V> call) {
     // In this order, either the claim sees the switch or the switch sees the claim.
     unanswered.add(call);
-    var unused = call.answer().whenComplete((answer, failure) -> unanswered.remove(call));
+    var unused =
+        call.answer()
+            .whenComplete(
+                (answer, failure) -> {
+                  unanswered.remove(call);
+                  if (failure instanceof CancellationException) {
+                    call.release();
+                  }
+                });
     if (bypass != null) {
       call.answer().complete(new Claim.Unstored(null));
       return false;

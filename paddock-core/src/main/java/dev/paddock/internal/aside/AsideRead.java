@@ -147,6 +147,9 @@ final class AsideRead<V, E extends Exception> {
       if (missed && (key.reach == Reach.CALLER || key.bypass() != null)) {
         result.write();
       }
+    } else if (key.needsOwnLoad() && key.timing() == Timing.AT_COMMIT) {
+      // A fill would come before the transaction's queued change, and so be lost.
+      result.write();
     } else if (load.changedItsKey()) {
       // Its own change may have fenced the fill. Without Paddock, the result would be written last.
       key.quietly(result::write);

@@ -134,6 +134,10 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   long commitWaitSinceNanos;
   long waitingSinceNanos = NOT_WAITING;
   @Nullable Consumer<WaitEnd> waitEnds;
+
+  /** Ends the wait of a caller that has left. Any thread may run it. */
+  volatile Runnable onLeft = () -> {};
+
   private @Nullable Runnable keyWait;
   private List<Runnable> otherWaits = List.of();
 

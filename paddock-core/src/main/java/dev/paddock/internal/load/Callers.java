@@ -146,6 +146,7 @@ final class Callers<K, V> {
       return;
     }
     call.waited = true;
+    call.onLeft = () -> turn.accept(() -> endWaitIfHere(call));
     call.waits();
     call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();
@@ -168,6 +169,12 @@ final class Callers<K, V> {
     long now = engine.env().nanoTime();
     return all().stream()
         .anyMatch(call -> now - call.startNanos >= call.options.maxWait().toNanos() / 2);
+  }
+
+  private void endWaitIfHere(Call<K, V> call) {
+    if (covered.contains(call) || late.contains(call)) {
+      endWait(call, WaitEnd.CANCELLED);
+    }
   }
 
   private void expire(Call<K, V> call) {

@@ -91,6 +91,13 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
     return true;
   }
 
+  /** Lets the caller go on without an answer, and ends its wait. */
+  public void release() {
+    if (answer().complete(new Unstored(null)) || answer().isCancelled()) {
+      onLeft.run();
+    }
+  }
+
   @Override
   public CompletableFuture<?> waiting() {
     return waiting;

@@ -13,9 +13,9 @@ package dev.paddock.spring.boot;
  * }</pre>
  *
  * <p>A switch needs no Redis, and is logged. Callers that are waiting run their method immediately,
- * and loads in progress finish. It lasts until the next switch, a restart, or a Spring Cloud
- * refresh that changes the cache's {@code protection} property. The caches of {@link
- * PaddockCacheManager} are always protected. All methods are thread-safe.
+ * and loads in progress finish. It lasts until the next switch or a restart. A Spring Cloud refresh
+ * can take further protection away, but restores none that a switch has removed. The caches of
+ * {@link PaddockCacheManager} are always protected. All methods are thread-safe.
  */
 public interface PaddockSwitch {
   /**

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -375,23 +376,64 @@ final class ProtectionSwitchIT {
   }
 
   @Test
-  void configurationRefresh_switchesOnlyWhatItChanges(CapturedOutput log) {
+  void configurationRefresh_switches_butNeverBackOn(CapturedOutput log) {
     Instance app = start("paddock.caches.lists.protection=on");
     PaddockSwitch modes = switchOf(app);
+    Supplier<List<ProtectionMode>> current =
+        () -> Stream.of("books", "lists", "shelf", "any").map(modes::get).toList();
     modes.set("shelf", OBSERVE);
 
     refresh(app, "paddock.caches.books.protection=off");
-    assertThat(Stream.of("books", "lists", "shelf", "any").map(modes::get))
-        .containsExactly(OFF, ON, OBSERVE, ON);
+    assertThat(current.get()).containsExactly(OFF, ON, OBSERVE, ON);
+    assertThat(log.getAll()).contains("books=off");
     overlap(2, query -> app.library.find("1", query), () -> true);
 
     refresh(app, "paddock.defaults.protection=off");
-    assertThat(Stream.of("books", "lists", "shelf", "any").map(modes::get))
-        .containsExactly(OFF, ON, OFF, OFF);
+    assertThat(current.get()).containsExactly(OFF, ON, OFF, OFF);
 
-    refresh(app, "paddock.defaults.protection=sometimes");
-    assertThat(modes.get("any")).isEqualTo(OFF);
-    assertThat(log.getAll()).contains("paddock.defaults.protection has an invalid value");
+    refresh(app, "paddock.defaults.protection=on");
+    assertThat(current.get()).containsExactly(OFF, ON, OBSERVE, ON);
+
+    modes.setAll(OFF);
+    refresh(app, "paddock.caches.books.protection=on");
+    assertThat(current.get()).containsOnly(OFF);
+    modes.reset();
+    assertThat(current.get()).containsOnly(ON);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"paddock.defaults.protection=of", "paddock.defaults.protektion=off"})
+  void typo_doesNotFailTheApplicationsRefresh(String typo, CapturedOutput log) {
+    Instance app = start(OBSERVING);
+
+    refresh(app, typo);
+    // Spring Cloud binds the bean again like this.
+    app.context
+        .getAutowireCapableBeanFactory()
+        .initializeBean(
+            app.context.getBean(PaddockProperties.class),
+            app.context.getBeanNamesForType(PaddockProperties.class)[0]);
+
+    assertThat(switchOf(app).get("books")).isEqualTo(OBSERVE);
+    assertThat(log.getAll().lines())
+        .anyMatch(line -> line.contains("WARN") && line.contains(typo.split("=", -1)[0]));
+  }
+
+  @Test
+  void emptyValue_meansTheDefault() {
+    Instance app = start("paddock.defaults.protection=", "paddock.caches.books.max-wait=");
+
+    assertThat(switchOf(app).get("books")).isEqualTo(ON);
+  }
+
+  @Test
+  void observedCacheBesideAProtectedOne_countsOnlyTheLoadsThatRun() {
+    Instance app = start();
+    switchOf(app).set("shelf:top", OBSERVE);
+
+    Instance.assertHerdLoadsOnce(Shape.TWO_CACHES, app);
+
+    assertThat(counts(app, "shelf:top").loads()).isEqualTo(1);
   }
 
   private static void refresh(Instance app, String property) {

@@ -25,11 +25,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.HotSwappableTargetSource;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** The report's figures are what the callers did, for every kind of cache. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -128,6 +133,56 @@ final class ReportIT {
     assertThat(books(app, "report").get("advice"))
         .asString()
         .contains("paddock.caches.books.protection=off");
+  }
+
+  @Test
+  void waitsThatASwitchEnds_endImmediately_andAreNotInVain() {
+    Instance app = start(ADOPTED, COUNTING);
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = Instance.herd(12, library -> library.find("1", query), app);
+
+    app.context.getBean(PaddockSwitch.class).setAll(ProtectionMode.OFF);
+
+    eventually(() -> sum("waits", app) == 11);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+    assertThat(books(app, "report")).containsEntry("waitsInVain", 0L);
+  }
+
+  @Test
+  void callsThatLoadInAnOutage_areMisses() {
+    Instance app =
+        start(
+            context -> context.register(LenientErrors.class),
+            ADOPTED,
+            COUNTING,
+            "spring.data.redis.client-type=jedis");
+    app.library.find("1", () -> "Tides");
+    app.library.find("1", () -> "Tides");
+    redis.kill();
+
+    app.library.find("1", () -> "Tides");
+    app.library.find("2", () -> "Tides");
+
+    eventually(() -> sum("loads", app) == 3);
+    assertThat(books(app, "report")).containsEntry("calls", 4L).containsEntry("hitRatio", 0.25);
+  }
+
+  @Test
+  void scopedManager_isNotCalledLocal(CapturedOutput log) {
+    Instance app = start(context -> context.register(ScopedManager.class), COUNTING);
+
+    Instance.assertHerdLoadsOnce(Library.Shape.PLAIN, app);
+    assertThat(log.getAll()).doesNotContain("in this process only");
+  }
+
+  /** Like a bean with Spring Cloud's refresh scope, it is a proxy without a fixed target. */
+  static class ScopedManager {
+    @Bean
+    CacheManager cacheManager(RedisConnectionFactory factory) {
+      return ProxyFactory.getProxy(
+          CacheManager.class, new HotSwappableTargetSource(RedisCacheManager.create(factory)));
+    }
   }
 
   @Test

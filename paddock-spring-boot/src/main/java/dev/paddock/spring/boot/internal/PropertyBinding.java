@@ -31,6 +31,7 @@ import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
@@ -173,9 +174,26 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           isOurs() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
               ? BETAS.get(text(context).strip().toLowerCase(Locale.ROOT))
               : null;
-      return beta == null
-          ? super.onFailure(name, target, context, error)
-          : super.onSuccess(name, target, context, beta);
+      if (beta != null) {
+        return super.onSuccess(name, target, context, beta);
+      }
+      if (!isRefresh()) {
+        return super.onFailure(name, target, context, error);
+      }
+      log.accept(name + " is invalid, and will keep the application from starting. Correct it.");
+      markBound(name, target, context);
+      return null;
+    }
+
+    /** Spring Cloud binds the same bean again. A failure would stop the whole refresh. */
+    private boolean isRefresh() {
+      return properties != null && NamedSettings.of(properties).resolved;
+    }
+
+    /** Spring would report a property without a result as unknown. */
+    private void markBound(
+        ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
+      super.onSuccess(name, target, context, "");
     }
 
     @Override
@@ -185,11 +203,30 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         BindContext context,
         @Nullable Object result)
         throws Exception {
-      super.onFinish(name, target, context, result);
+      ConfigurationProperty property = context.getConfigurationProperty();
+      if (isOurs()
+          && result == null
+          && property != null
+          && name.equals(property.getName())
+          && text(context).isBlank()) {
+        markBound(name, target, context);
+      }
+      try {
+        super.onFinish(name, target, context, result);
+      } catch (UnboundConfigurationPropertiesException e) {
+        if (!isRefresh()) {
+          throw e;
+        }
+        e.getUnboundProperties()
+            .forEach(
+                unknown ->
+                    log.accept(
+                        unknown.getName()
+                            + " is no property, and will keep the application from starting."));
+      }
       if (properties != null && context.getDepth() == 0) {
         NamedSettings caches = NamedSettings.of(properties);
         properties = null;
-        // A Spring Cloud refresh binds the same bean again.
         if (!caches.resolved) {
           caches.resolved = true;
           readVariables(caches, context.getSources());

@@ -42,7 +42,10 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder loadNanos = new LongAdder();
     private final LongAdder avoided = new LongAdder();
     private final LongAdder waits = new LongAdder();
-    private final LongAdder usefulWaits = new LongAdder();
+
+    /** The waits that ended with a value, or that the caller or a switch has cut short. */
+    private final LongAdder excusedWaits = new LongAdder();
+
     private final LongAdder waitNanos = new LongAdder();
     private final LongAdder refreshes = new LongAdder();
     private final AtomicInteger running = new AtomicInteger();
@@ -66,9 +69,10 @@ final class CacheCounts implements PaddockListener {
         }
       } else if (event instanceof CacheEvent.LoadAvoided shared) {
         avoided.increment();
-        usefulWaits.add(shared.waited() ? 1 : 0);
+        excusedWaits.add(shared.waited() ? 1 : 0);
       } else if (event instanceof CacheEvent.WaitEnded wait) {
         waits.increment();
+        excusedWaits.add(wait.end() == CacheEvent.WaitEnd.CANCELLED ? 1 : 0);
         waitNanos.add(wait.duration().toNanos());
       } else if (event instanceof CacheEvent.Refreshed) {
         refreshes.increment();
@@ -78,15 +82,17 @@ final class CacheCounts implements PaddockListener {
     Figures figures() {
       long found = hits.sum();
       long waited = waits.sum();
+      // A failed read is not reported as a miss, but its caller loads or shares a load.
+      long missed = Math.max(misses.sum(), loads.sum() - refreshes.sum() + avoided.sum());
       return new Figures(
-          found + misses.sum(),
+          found + missed,
           found,
           loads.sum(),
           loadNanos.sum(),
           avoided.sum(),
           0,
           waited,
-          Math.max(0, waited - usefulWaits.sum()),
+          Math.max(0, waited - excusedWaits.sum()),
           waitNanos.sum(),
           refreshes.sum(),
           peak.get());

@@ -65,12 +65,14 @@ public final class PaddockEndpoint {
   private final ConfigurableListableBeanFactory beans;
   private final HotKeys hotKeys;
   private final Supplier<List<Lease>> leases;
+  private final boolean allowsSwitch;
 
   public PaddockEndpoint(
       ConfigurableListableBeanFactory beans, HotKeys hotKeys, Supplier<List<Lease>> leases) {
     this.beans = beans;
     this.hotKeys = hotKeys;
     this.leases = leases;
+    this.allowsSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
   }
 
   /** Describes the store, the leases of the process, and all caches. */
@@ -120,7 +122,7 @@ public final class PaddockEndpoint {
   /** Switches the protection of all caches in this process. */
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchAll(String protection) {
-    if (!beans.getBean(PaddockProperties.class).isAllowEndpointSwitch()) {
+    if (!allowsSwitch) {
       return forbidden();
     }
     beans.getBean(PaddockSwitch.class).setAll(mode(protection));
@@ -131,7 +133,7 @@ public final class PaddockEndpoint {
   @WriteOperation
   public WebEndpointResponse<Map<String, Object>> switchOne(
       @Selector String cache, String protection) {
-    if (!beans.getBean(PaddockProperties.class).isAllowEndpointSwitch()) {
+    if (!allowsSwitch) {
       return forbidden();
     }
     ProtectionMode mode = mode(protection);

@@ -20,8 +20,7 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.commons.logging.Log;
@@ -31,7 +30,7 @@ import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
 
-/** Keeps each cache's mode, and passes it to the cache's engines. The later change wins. */
+/** Keeps each cache's mode, and passes it to the cache's engines. */
 public final class ProtectionSwitch
     implements PaddockSwitch, ApplicationListener<ApplicationEvent> {
   private static final Log log = Logs.of(PaddockSwitch.class);
@@ -71,13 +70,22 @@ public final class ProtectionSwitch
     }
   }
 
+  /** A switch at runtime, and the properties at that moment. */
+  private record Switch(ProtectionMode mode, Configured then) {
+    /** A refresh may take further protection away, but must not undo an operator's switch. */
+    ProtectionMode get(String cache, Configured now) {
+      ProtectionMode configured = now.get(cache);
+      return configured != then.get(cache) && configured.compareTo(mode) > 0 ? configured : mode;
+    }
+  }
+
   private final Environment environment;
   private final Configured atStartup;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Map<String, ProtectionMode> switched = new ConcurrentHashMap<>();
+  private final Map<String, Switch> switched = new ConcurrentHashMap<>();
   private final Map<AdoptedStore, Map<String, Coordinator>> engines = new HashMap<>();
   private Configured configured;
-  private @Nullable ProtectionMode allSwitched;
+  private @Nullable Switch allSwitched;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
@@ -90,8 +98,8 @@ public final class ProtectionSwitch
     requireNonNull(cache, "cache");
     lock.lock();
     try {
-      return switched.getOrDefault(
-          cache, allSwitched == null ? configured.get(cache) : allSwitched);
+      Switch last = switched.getOrDefault(cache, allSwitched);
+      return last == null ? configured.get(cache) : last.get(cache, configured);
     } finally {
       lock.unlock();
     }
@@ -111,7 +119,7 @@ public final class ProtectionSwitch
             throw new IllegalStateException(
                 MAX_NAMES + " caches have been switched by name. Switch all caches instead.");
           }
-          switched.put(cache, mode);
+          switched.put(cache, new Switch(mode, configured));
           report("cache \"" + cache + "\"", mode);
         });
   }
@@ -122,7 +130,7 @@ public final class ProtectionSwitch
     change(
         () -> {
           switched.clear();
-          allSwitched = mode;
+          allSwitched = new Switch(mode, configured);
           report("all caches", mode);
         });
   }
@@ -151,24 +159,24 @@ public final class ProtectionSwitch
   private void refresh() {
     Configured before = configured;
     configured = Configured.of(PropertyBinding.bind(environment));
-    if (configured.all != before.all) {
-      allSwitched = null;
-      switched.keySet().removeIf(name -> configured.own(name) == null);
-      report("the caches without a setting of their own", configured.all);
-    }
-    Set<String> names = new TreeSet<>(before.byName.keySet());
-    names.addAll(configured.byName.keySet());
-    for (String name : names) {
-      if (configured.byName.get(name) != before.byName.get(name)) {
-        switched.put(name, configured.get(name));
-        report("cache \"" + name + "\"", configured.get(name));
-      }
+    if (!configured.equals(before)) {
+      Map<String, String> modes = new TreeMap<>();
+      engines
+          .values()
+          .forEach(byName -> byName.keySet().forEach(name -> modes.put(name, text(get(name)))));
+      log.warn(
+          "A refresh has changed the protection properties. The caches in use now have "
+              + modes
+              + ".");
     }
   }
 
+  private static String text(ProtectionMode mode) {
+    return mode.name().toLowerCase(Locale.ROOT);
+  }
+
   private static void report(String caches, ProtectionMode mode) {
-    String message =
-        "Protection of " + caches + " is switched to " + mode.name().toLowerCase(Locale.ROOT) + ".";
+    String message = "Protection of " + caches + " is switched to " + text(mode) + ".";
     if (mode == ProtectionMode.ON) {
       log.info(message);
     } else {

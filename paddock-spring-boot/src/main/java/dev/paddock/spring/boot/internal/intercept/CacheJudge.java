@@ -34,7 +34,9 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
     CacheGraph graph = new CacheGraph(source);
     Verdict verdict = beforeFirstCall(source, graph, name);
     boolean onlyLocal =
-        graph.all(CacheManager.class).findAny().isPresent() && ForeignCaches.isLocal(graph);
+        graph.all(CacheManager.class).findAny().isPresent()
+            && !graph.isIncomplete()
+            && ForeignCaches.isLocal(graph);
     return verdict.equals(Verdict.UNKNOWN)
             && !onlyLocal
             && foreign.isRequested(name)
@@ -44,7 +46,8 @@ record CacheJudge(PaddockProperties properties, Adoption adoption, ForeignCaches
   }
 
   private Verdict beforeFirstCall(@Nullable Object source, CacheGraph graph, String name) {
-    if (source == null || (source instanceof CacheResolver && !reachesRedis(graph))) {
+    if (source == null
+        || ((source instanceof CacheResolver || graph.isIncomplete()) && !reachesRedis(graph))) {
       return Verdict.UNKNOWN;
     }
     if (!reachesRedis(graph)) {

@@ -77,7 +77,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       Method method,
       @Nullable Object[] args) {
     this.interceptor = interceptor;
-    this.invoker = invoker;
+    this.invoker = () -> observed.run(invoker, ResultKind.of(method));
     this.method = method;
     this.args = args;
   }
@@ -367,10 +367,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
   @Override
   public @Nullable Object invoke() {
     reads.forEach(read -> observed.add(read.observed.observation()));
-    return observed.run(this::load, ResultKind.of(method));
-  }
-
-  private @Nullable Object load() {
     if (takenOver) {
       TooManyLoadsException refused = refusal;
       if (refused != null) {

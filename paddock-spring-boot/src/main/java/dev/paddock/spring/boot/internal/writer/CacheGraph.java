@@ -51,6 +51,16 @@ public final class CacheGraph {
     return nodes.stream().filter(type::isInstance).map(type::cast);
   }
 
+  /** Whether a proxy, such as a scoped bean's, leads to objects that only a call can reach. */
+  public boolean isIncomplete() {
+    return nodes.stream()
+        .anyMatch(
+            node ->
+                AopUtils.isAopProxy(node)
+                    && (node instanceof CacheManager || node instanceof Cache)
+                    && AopProxyUtils.getSingletonTarget(node) == null);
+  }
+
   private void visit(@Nullable Object node) {
     if (node == null
         || !nodes.add(node)
