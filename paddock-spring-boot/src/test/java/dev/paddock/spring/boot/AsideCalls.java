@@ -34,12 +34,8 @@ record AsideCalls(
   private static final Duration TTL = Duration.ofHours(5);
   private static final ValuePolicy<List<?>> ANY_LIST = ValuePolicy.of(List.class);
 
-  /**
-   * Makes one call, and adds it and its outcome to the trace.
-   *
-   * @param findsRows whether a load may have a result
-   */
-  void makeNext(Random random, boolean findsRows, List<String> trace) {
+  /** Makes one call, and adds it and its outcome to the trace. */
+  void makeNext(Random random, List<String> trace) {
     String key = oneOf(random, KEYS);
     Object value = oneOf(random, VALUES);
     int action = random.nextInt(12);
@@ -52,7 +48,7 @@ record AsideCalls(
           if (ending.equals("throws")) {
             throw new ArithmeticException();
           }
-          return findsRows && ending.equals("value") && value instanceof List<?> list ? list : null;
+          return ending.equals("value") && value instanceof List<?> list ? list : null;
         };
     maybeSwitch.run();
     switch (action) {

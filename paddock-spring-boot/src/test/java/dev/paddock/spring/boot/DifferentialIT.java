@@ -124,25 +124,24 @@ final class DifferentialIT {
         template.afterPropertiesSet();
         var aside = instance.context.getBean(CacheAsideFactory.class).create("books", template);
         assertSame(
-            trace(new AsideCalls(template, null, () -> {}), transactionSupport),
-            trace(new AsideCalls(template, aside, switcher(instance)), transactionSupport));
+            trace(new AsideCalls(template, null, () -> {})),
+            trace(new AsideCalls(template, aside, switcher(instance))));
       }
     }
   }
 
-  private static List<String> trace(AsideCalls calls, boolean transactionSupport) {
+  private static List<String> trace(AsideCalls calls) {
     redis.console().command("FLUSHALL");
     List<String> trace = new ArrayList<>();
     Random random = new Random(SEED);
     for (int i = 0; i < STEPS; i++) {
       int count = random.nextBoolean() ? 1 : 2 + random.nextInt(2);
-      // Paddock stores nothing for a load whose key the template's MULTI uses a second time.
-      boolean findsRows = count == 1 || !transactionSupport;
+
       sometimesInTransaction(
           random,
           () -> {
             for (int call = 0; call < count; call++) {
-              calls.makeNext(random, findsRows, trace);
+              calls.makeNext(random, trace);
             }
             return null;
           },

@@ -9,6 +9,7 @@ import static dev.paddock.spring.boot.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.CacheAside;
 import dev.paddock.HotKeys;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.testkit.RedisServerProcess;
@@ -35,6 +36,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** The report's figures are what the callers did, for every kind of cache. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -133,6 +135,24 @@ final class ReportIT {
     assertThat(books(app, "report").get("advice"))
         .asString()
         .contains("paddock.caches.books.protection=off");
+  }
+
+  @Test
+  void cacheAside_hasTheSameFigures() {
+    Instance app = start(ADOPTED, COUNTING);
+    CacheAside<String, String> aside =
+        app.context
+            .getBean(CacheAsideFactory.class)
+            .create("books", app.context.getBean(StringRedisTemplate.class));
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = Instance.herd(6, library -> aside.get("book:1", query::get), app);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+    aside.get("book:1", query::get);
+
+    assertThat(List.of("calls", "loads", "loadsAvoided", "waits", "waitsInVain"))
+        .map(figure -> sum(figure, app))
+        .containsExactly(7L, 1L, 5L, 5L, 0L);
   }
 
   @Test
