@@ -30,6 +30,11 @@ final class OutboxDelivery {
   /** A row whose receipt does not fit stays in the backlog and is delivered again. */
   private static final int MAX_RECEIPTS = 100_000;
 
+  private static final long MILLIS_PER_ROW = 3;
+
+  /** Relays take a due time that is ten seconds later for a step of the clock. */
+  private static final long MAX_EXTRA_MILLIS = 9_000;
+
   /** The state that a delivered row is to get. */
   @SuppressWarnings("ArrayRecordComponent") // Receipts are never compared.
   record Receipt(byte[] id, long state) {}
@@ -188,6 +193,16 @@ final class OutboxDelivery {
       return announced ? route.sendAnnounced(invalidation) : route.send(invalidation);
     }
     return invalidator.send(invalidation);
+  }
+
+  /** How much longer a relay leaves rows to this thread, because only a writer spares its puts. */
+  long extraMillisFor(int rows) {
+    if (!(handler instanceof DeliveryRoute route)) {
+      return 0;
+    }
+    return route.hasRefilled()
+        ? MAX_EXTRA_MILLIS
+        : Math.min(MAX_EXTRA_MILLIS, rows * MILLIS_PER_ROW);
   }
 
   /** Whether the writers are Paddock's own, which run no application code on a store's thread. */

@@ -88,19 +88,20 @@ final class OutboxRelay {
   }
 
   OutboxRow newRow(OutboxMessage message) {
-    return newRow(message.invalidation().cache(), message.encode());
+    return newRow(message.invalidation().cache(), message.encode(), 0);
   }
 
   /** The id starts with the time only to keep the index compact. */
-  private OutboxRow newRow(String cache, byte[] payload) {
+  private OutboxRow newRow(String cache, byte[] payload, long extraMillis) {
     long now = nowMillis();
     byte[] id = ByteBuffer.allocate(16).putLong(now).putLong(env.randomLong()).array();
-    return new OutboxRow(id, cache, payload, OutboxRow.NEW, now + writerMillis);
+    return new OutboxRow(id, cache, payload, OutboxRow.NEW, now + writerMillis + extraMillis);
   }
 
-  /** Returns a row that is not yet inserted, as if it were created now. */
-  OutboxRow renewed(OutboxRow row) {
-    return newRow(row.cache(), row.payload());
+  /** Returns rows that are not yet inserted, as if they were created now. */
+  List<OutboxRow> renewed(List<OutboxRow> rows) {
+    long extraMillis = delivery.extraMillisFor(rows.size());
+    return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();
   }
 
   OutboxState state() {

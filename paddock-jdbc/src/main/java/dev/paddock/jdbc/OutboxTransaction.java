@@ -77,7 +77,7 @@ public final class OutboxTransaction {
   public void flush() throws SQLException {
     if (!unwritten.isEmpty()) {
       // The time that the relay leaves to the writer starts now.
-      write(unwritten.stream().map(relay::renewed).toList());
+      write(relay.renewed(unwritten));
       unwritten.clear();
     }
   }

@@ -53,6 +53,11 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return null;
   }
 
+  /** Whether this thread's transaction has put values after a clear, which a relay would remove. */
+  default boolean hasRefilled() {
+    return false;
+  }
+
   /** As {@link #send}, right after Redis has answered the row's {@link #announce}. */
   default CompletionStage<?> sendAnnounced(Invalidation invalidation) {
     return send(invalidation);

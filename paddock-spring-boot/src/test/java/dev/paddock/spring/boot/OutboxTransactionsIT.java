@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,7 @@ import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.TransactionStatus;
@@ -180,6 +183,55 @@ final class OutboxTransactionsIT {
       // There, Spring defers the put but not the clear.
       assertThat(cached("before")).isNull();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"adopted", "aware"})
+  void jobThatClearsAndCommitsInChunks_keepsItsPuts_butNoOldValue(String mode) throws SQLException {
+    start(mode);
+    prices.reload(
+        () -> {
+          inTransaction(status -> {});
+          inTransaction(status -> {});
+          for (String id : List.of("first", "second", "evicted")) {
+            inTransaction(status -> prices.replace(id, "new"));
+            elsewhere(() -> prices.findSynchronized("reader of " + id, "old"));
+          }
+          cache.put("outside", "new");
+          cache.evict("evicted");
+          elsewhere(() -> cache.put("evicted", "new"));
+          assertCached("evicted", "new");
+        });
+
+    List.of("first", "second", "outside").forEach(id -> assertCached(id, "new"));
+    assertThat(Stream.of("reader of first", "reader of second", "evicted").map(this::cached))
+        .containsOnlyNulls();
+  }
+
+  @Test
+  void relay_leavesALongDeliveryToItsWriter() throws SQLException {
+    start("adopted");
+    Function<Runnable, Long> secondsLeftToWriter =
+        work -> {
+          JdbcTemplate sql = new JdbcTemplate(database);
+          sql.update("DELETE FROM paddock_outbox");
+          inTransaction(status -> work.run());
+          return sql.queryForObject(
+                  "SELECT MIN(due_at - created_at) FROM paddock_outbox", Long.class)
+              / 1_000;
+        };
+
+    // Two poll intervals are the usual time, and the insert takes a part of it.
+    assertThat(secondsLeftToWriter.apply(() -> cache.evict("k"))).isLessThanOrEqualTo(120);
+    assertThat(
+            secondsLeftToWriter.apply(
+                () -> {
+                  cache.clear();
+                  cache.put("k", "new");
+                }))
+        .isBetween(121L, 129L);
+    assertThat(secondsLeftToWriter.apply(() -> IntStream.range(0, 3_000).forEach(cache::evict)))
+        .isBetween(121L, 129L);
   }
 
   @Test

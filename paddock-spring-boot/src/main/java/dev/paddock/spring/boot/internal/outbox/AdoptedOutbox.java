@@ -31,6 +31,11 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
 
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
+    OutboxRows transaction = OutboxRows.current();
+    Refill refill = transaction == null ? null : transaction.repeatsClearOf;
+    if (refill != null && refill.takesOn(writes, range)) {
+      return;
+    }
     AdoptedCache cache = writes.cache();
     recorder.recordEviction(
         cache.name(),
@@ -78,6 +83,9 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
 
   @Override
   public void put(AdoptedPut put) throws Throwable {
+    if (!put.isFill()) {
+      OutboxCall.beforePut(put.writes().cache());
+    }
     boolean background = put.writes().isBackground();
     OutboxDeliveries unfinished = background ? OutboxDeliveries.awaitUnlessInTransaction() : null;
     if (!background) {

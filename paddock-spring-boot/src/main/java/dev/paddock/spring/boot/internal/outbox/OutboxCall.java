@@ -10,6 +10,7 @@ import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.WriteIntent;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.intercept.CachedCall;
 import dev.paddock.spring.boot.internal.intercept.CallObserver;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
@@ -81,6 +82,8 @@ final class OutboxCall {
   /** Committed clears that are delivered together when the call ends. */
   private final List<OutboxTransaction> postponed = new ArrayList<>();
 
+  private @Nullable Refill refill;
+
   private boolean sawCommit;
   private boolean entered;
   private boolean hasResult;
@@ -108,6 +111,9 @@ final class OutboxCall {
         OutboxRows.onChange();
       }
       OutboxDeliveries.start(frame.postponed);
+      if (frame.refill != null) {
+        frame.refill.finish();
+      }
       OutboxRows.awaitDeliveriesIfReleased();
     }
   }
@@ -127,6 +133,41 @@ final class OutboxCall {
 
   private boolean changes() {
     return !call.operations().stream().allMatch(Operation::isCacheable);
+  }
+
+  /** Returns those of this thread's methods that began with a clear. */
+  static List<Refill> refills() {
+    List<Refill> refills = new ArrayList<>(0);
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+      Refill refill = frame.refill();
+      if (refill != null) {
+        refills.add(refill);
+      }
+    }
+    return refills;
+  }
+
+  private @Nullable Refill refill() {
+    if (refill == null && call.operations().stream().anyMatch(OutboxCall::clearsFirst)) {
+      refill = new Refill();
+    }
+    return refill;
+  }
+
+  private static boolean clearsFirst(Operation operation) {
+    return operation.getOperation() instanceof CacheEvictOperation evict
+        && evict.isCacheWide()
+        && evict.isBeforeInvocation();
+  }
+
+  /** Delivers the clears that would otherwise remove the puts of a method that began with one. */
+  static void beforePut(AdoptedCache cache) {
+    for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
+      Refill refill = frame.refill();
+      if (refill != null && !refill.hasPutsIn(cache)) {
+        frame.deliverPostponed();
+      }
+    }
   }
 
   /** The call whose result this thread is putting. An asynchronous one has returned by then. */
@@ -206,9 +247,13 @@ final class OutboxCall {
   private void postpone(OutboxTransaction committed) {
     postponed.add(committed);
     if (postponed.size() >= MAX_POSTPONED) {
-      OutboxDeliveries.start(postponed);
-      postponed.clear();
+      deliverPostponed();
     }
+  }
+
+  private void deliverPostponed() {
+    OutboxDeliveries.start(postponed);
+    postponed.clear();
   }
 
   private void recordOperations(OutboxRows rows, boolean postponeClears) {
@@ -218,6 +263,7 @@ final class OutboxCall {
         Operation eviction = evict.isBeforeInvocation() ? operation : operation.copy();
         Runnable recording = () -> recordOperation(eviction, result, evict.isCacheWide());
         rows.recordsEarlierEviction = evict.isBeforeInvocation();
+        rows.repeatsClearOf = postponeClears && clearsFirst(operation) ? refill() : null;
         try {
           if (postponeClears && evict.isCacheWide()) {
             rows.postpone(recording, this::postpone);
@@ -226,6 +272,7 @@ final class OutboxCall {
           }
         } finally {
           rows.recordsEarlierEviction = false;
+          rows.repeatsClearOf = null;
         }
       } else if (!operation.isCacheable()) {
         recordOperation(operation.copy(), ObjectUtils.unwrapOptional(result), false);

@@ -37,6 +37,9 @@ final class OutboxRows extends OncePerTransaction {
   /** Set while an eviction is recorded that Spring performed before the transaction's puts. */
   boolean recordsEarlierEviction;
 
+  /** Set while such a clear is recorded again, for a later commit inside its method. */
+  @Nullable Refill repeatsClearOf;
+
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
   private final List<Postponed> postponed = new ArrayList<>();
   private final List<Runnable> rollbackSteps = new ArrayList<>();

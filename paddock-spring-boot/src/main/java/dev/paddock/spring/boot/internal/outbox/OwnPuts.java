@@ -8,14 +8,19 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that a transaction has put into adopted caches and has not evicted since. Its own
- * delivery spares them, because they are newer than its evictions.
+ * The values that a transaction, or a method that began with a clear, has put into adopted caches
+ * and has not evicted since. Its own delivery spares them, because they are newer than its
+ * evictions.
  */
 final class OwnPuts {
   private static final int MAX_PER_CACHE = 100_000;
@@ -23,11 +28,16 @@ final class OwnPuts {
   /** The digests of the values, by the engine of their cache. */
   private final Map<Object, Map<KeyRange, byte[]>> digests = new HashMap<>();
 
+  private final Set<Object> cleared = new HashSet<>();
+
   static void add(AdoptedCache cache, byte[] key, byte[] value) {
+    List<OwnPuts> owners = Refill.putsOfThisThread();
     OutboxRows rows = OutboxRows.current();
     if (rows != null) {
-      Map<KeyRange, byte[]> own =
-          rows.puts.digests.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
+      owners.add(rows.puts);
+    }
+    for (OwnPuts puts : owners) {
+      Map<KeyRange, byte[]> own = puts.of(cache);
       own.remove(KeyRange.key(key));
       if (own.size() < MAX_PER_CACHE) {
         own.put(KeyRange.key(key), AdoptedRow.digest(value));
@@ -35,18 +45,32 @@ final class OwnPuts {
     }
   }
 
+  /** Notes an eviction, which outdates the earlier puts unless it is only recorded late. */
   static void drop(AdoptedCache cache, KeyRange range) {
-    for (OutboxRows rows : OutboxRows.open()) {
-      Map<KeyRange, byte[]> own = rows.puts.digests.get(cache.engine());
-      if (own == null || rows.recordsEarlierEviction) {
-        continue;
-      }
+    OutboxRows current = OutboxRows.current();
+    if (current != null && range.isPattern()) {
+      current.puts.cleared.add(cache.engine());
+    }
+    boolean earlier = current != null && current.recordsEarlierEviction;
+    List<OwnPuts> owners = earlier ? new ArrayList<>() : Refill.putsOfThisThread();
+    OutboxRows.open().stream()
+        .filter(rows -> !rows.recordsEarlierEviction)
+        .forEach(rows -> owners.add(rows.puts));
+    for (OwnPuts puts : owners) {
       if (range.isPattern()) {
-        own.keySet().removeIf(range.matcher());
+        puts.of(cache).keySet().removeIf(range.matcher());
       } else {
-        own.remove(range);
+        puts.of(cache).remove(range);
       }
     }
+  }
+
+  Map<KeyRange, byte[]> of(AdoptedCache cache) {
+    return digests.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
+  }
+
+  boolean followAClear() {
+    return cleared.stream().anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
   }
 
   /** Returns the payload of a row that spares the committing transaction's puts, if it has any. */

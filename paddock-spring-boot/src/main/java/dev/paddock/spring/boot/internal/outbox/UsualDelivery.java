@@ -86,6 +86,12 @@ final class UsualDelivery implements DeliveryRoute {
   }
 
   @Override
+  public boolean hasRefilled() {
+    OutboxRows rows = OutboxRows.current();
+    return rows != null && rows.puts.followAClear();
+  }
+
+  @Override
   public CompletableFuture<Integer> admit(Supplier<CompletableFuture<Integer>> batch) {
     return gate.admit(batch);
   }

@@ -87,7 +87,7 @@ public final class WriterBinding {
     return statistics;
   }
 
-  AdoptedStore store() {
+  public AdoptedStore store() {
     return store;
   }
 

@@ -1,0 +1,68 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.outbox;
+
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.commons.logging.Log;
+
+/**
+ * A method that clears a cache first, and then puts values in several transactions. A row for each
+ * commit would let a relay remove those values. So its later commits get none, and the clear is
+ * repeated once when the method ends, around its puts.
+ */
+final class Refill {
+  private static final Log log = Logs.of(OutboxCall.class);
+
+  private record Clear(AdoptedWrites writes, KeyRange range) {}
+
+  private final OwnPuts puts = new OwnPuts();
+  private final Set<Clear> owed = new LinkedHashSet<>();
+
+  static List<OwnPuts> putsOfThisThread() {
+    List<OwnPuts> all = new ArrayList<>(1);
+    OutboxCall.refills().forEach(refill -> all.add(refill.puts));
+    return all;
+  }
+
+  boolean hasPutsIn(AdoptedCache cache) {
+    return !puts.of(cache).isEmpty();
+  }
+
+  /** Returns whether the method has values to keep, and so takes on a clear in place of a row. */
+  boolean takesOn(AdoptedWrites writes, KeyRange range) {
+    boolean keeps = writes.writer().isDirect() && hasPutsIn(writes.cache());
+    if (keeps) {
+      owed.add(new Clear(writes, range));
+    }
+    return keeps;
+  }
+
+  void finish() {
+    for (Clear clear : owed) {
+      // Puts may be waiting for them.
+      OutboxDeliveries.await();
+      AdoptedCache cache = clear.writes.cache();
+      try {
+        new AdoptedRow(cache.name(), clear.range, puts.of(cache))
+            .deliver(clear.writes.writer().store());
+      } catch (RuntimeException e) {
+        // The application has asked for one clear only, so this is not its failure.
+        log.warn(
+            "Cache "
+                + cache.name()
+                + " may hold old values, because repeating its clear failed with "
+                + e.getClass().getName());
+      }
+    }
+  }
+}
