@@ -46,6 +46,7 @@ public final class WatchedChangeLog implements ChangeLog {
   private final Predicate<Throwable> isRefusal;
   private final BatchedChangeLog log;
   private final AtomicBoolean bypassed = new AtomicBoolean();
+  private final AtomicBoolean askingAgain = new AtomicBoolean();
 
   public WatchedChangeLog(Environment env, Store store, Predicate<Throwable> isRefusal) {
     this.env = env;
@@ -89,6 +90,9 @@ public final class WatchedChangeLog implements ChangeLog {
   private CompletableFuture<Boolean> bypassIfRefused(Throwable failure) {
     Throwable cause = Completions.unwrap(failure);
     if (!(cause instanceof BatchedChangeLog.Refused) && !isRefusal.test(cause)) {
+      if (log.replies() == 0) {
+        askAgainSoon();
+      }
       return CompletableFuture.failedFuture(cause);
     }
     bypass("Redis refuses it. Check that it allows scripts, that key, HGET, HSET and HDEL.");
@@ -148,6 +152,18 @@ public final class WatchedChangeLog implements ChangeLog {
                   var unused = reply.exceptionally(result::completeExceptionally);
                 }
               });
+    }
+  }
+
+  /** Until the log has answered once, it may be refused, and no load can be stored without it. */
+  private void askAgainSoon() {
+    if (!store.isClosed() && askingAgain.compareAndSet(false, true)) {
+      schedule(
+          () -> {
+            askingAgain.set(false);
+            var unused = isUnchanged(List.of(new byte[0]), 0, NOBODY, null);
+          },
+          FIRST_RETRY_NANOS);
     }
   }
 

@@ -99,6 +99,21 @@ final class ChangeLogBypassTest {
   }
 
   @Test
+  void refusal_isLearned_althoughTheFirstRequestGetsNoAnswer() {
+    // Only the second kind of failure counts as a refusal.
+    AtomicBoolean refusing = new AtomicBoolean();
+    ChangeLog starting = ChangeLog.open(fleet.newProcess(), false, failure -> refusing.get());
+    onlyTheLog(RequestFate.NOT_SENT);
+    await(starting.isUnchanged(List.of(SUBJECT), now(), NOBODY, null));
+    assertThat(starting.isAvailable()).isTrue();
+
+    refusing.set(true);
+    env.advance(Duration.ofSeconds(1));
+
+    assertThat(starting.isAvailable()).isFalse();
+  }
+
+  @Test
   void outageOfBoth_failsRecordsAndChecks() {
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
