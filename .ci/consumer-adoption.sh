@@ -31,12 +31,8 @@ class_path() {
 
 # run_shop CLASS_PATH_FILE: writes the output beside it.
 run_shop() {
-  # The application would warn of the build's own variables, which name no property.
-  local name unset=()
-  for name in "${!PADDOCK_@}"; do unset+=(-u "$name"); done
   redis-cli -p "$redis_port" flushall >/dev/null
-  expect '^herd sync' env "${unset[@]}" "$java" "${short_jvm[@]}" \
-    -cp "$adoption/classes:$(<"$1")" shop.Shop "$redis_port"
+  expect '^herd sync' "$java" "${short_jvm[@]}" -cp "$adoption/classes:$(<"$1")" shop.Shop "$redis_port"
   mv -- "$work/output" "$1.log"
 }
 

@@ -20,9 +20,11 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -236,14 +238,25 @@ final class ProtectionSwitchIT {
     holders.awaitRuns(3);
     HeldQuery own = new HeldQuery(() -> "own");
     List<CompletableFuture<String>> waiting = new ArrayList<>();
+    Set<Thread> callers = ConcurrentHashMap.newKeySet();
+    BiConsumer<Shape, String> call =
+        (shape, id) ->
+            waiting.add(
+                later(
+                    () -> {
+                      callers.add(Thread.currentThread());
+                      return shape.read(app.library, id, own);
+                    }));
     for (String id : List.of("remote", "local")) {
       for (Shape shape :
           List.of(Shape.PLAIN, Shape.SYNC, client.equals("jedis") ? Shape.GROUP : Shape.MONO)) {
-        waiting.add(later(() -> shape.read(app.library, id, own)));
+        call.accept(shape, id);
       }
     }
-    waiting.add(later(() -> Shape.LIST.read(app.library, "queued", own)));
+    call.accept(Shape.LIST, "queued");
     Instance.awaitWaiters(waiting.size(), app);
+    // A caller that is still inside a command would wait for its client, as its own put would.
+    eventually(() -> callers.stream().allMatch(each -> each.getState() == Thread.State.WAITING));
     redis.pause();
 
     switchOf(app).setAll(OFF);

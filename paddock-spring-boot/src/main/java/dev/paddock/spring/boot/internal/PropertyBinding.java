@@ -51,9 +51,14 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   private static final String CACHES = "PADDOCK_CACHES_";
   private static final Pattern BARE_NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
 
-  /** The CLI's variables, and those that Kubernetes defines for a service named "paddock-...". */
+  /**
+   * The variables of the CLI, the testkit and the build, and those that Kubernetes defines for a
+   * service named "paddock-...".
+   */
   private static final Pattern NO_PROPERTY =
-      Pattern.compile("PADDOCK_REDIS_(URI|PASSWORD)|.*_(SERVICE_HOST|PORT(_.*)?)");
+      Pattern.compile(
+          "PADDOCK_(REDIS_(URI|PASSWORD|SERVER)|SERVERS|ETCD|POSTGRES|MYSQL|PGBOUNCER|GRADLE"
+              + "|CHROMIUM|JDK25)|.*_(SERVICE_HOST|PORT(_.*)?)");
 
   private static final Map<String, Double> BETAS =
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
