@@ -198,8 +198,10 @@ final class OutboxTransactionsIT {
             elsewhere(() -> prices.findSynchronized("reader of " + id, "old"));
           }
           cache.put("outside", "new");
-          cache.evict("evicted");
-          elsewhere(() -> cache.put("evicted", "new"));
+          assertCached("outside", "new");
+          cache.evictIfPresent("evicted");
+          // Someone else stores the bytes that the job has put and then evicted.
+          redis.console().command("COPY", "prices::outside", "prices::evicted");
           assertCached("evicted", "new");
         });
 
