@@ -156,7 +156,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void setBypass(@Nullable Bypass next) {
     bypass = next;
-    if (next != null) {
+  }
+
+  @Override
+  public void releaseWaiters() {
+    if (bypass != null) {
       unanswered.forEach(ClaimCall::release);
     }
   }

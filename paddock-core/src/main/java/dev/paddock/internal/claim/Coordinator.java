@@ -89,10 +89,13 @@ public interface Coordinator {
   @Nullable Bypass bypass();
 
   /**
-   * Switches protection off, or with null back on. While it is off, every claim is answered with
-   * {@link Claim.Unstored}, including those that are waiting. Loads in progress finish.
+   * Switches protection off, or with null back on. While it is off, every new claim is answered
+   * with {@link Claim.Unstored}. Loads in progress finish.
    */
   void setBypass(@Nullable Bypass bypass);
+
+  /** Gives the claims that are waiting the same answer, if protection is off. */
+  void releaseWaiters();
 
   /** The counts of all times during which the cache was observed. */
   Observation observation();

@@ -249,7 +249,7 @@ final class ProtectionSwitchIT {
                     }));
     for (String id : List.of("remote", "local")) {
       for (Shape shape :
-          List.of(Shape.PLAIN, Shape.SYNC, client.equals("jedis") ? Shape.GROUP : Shape.MONO)) {
+          List.of(Shape.GROUP, Shape.SYNC, client.equals("jedis") ? Shape.PLAIN : Shape.MONO)) {
         call.accept(shape, id);
       }
     }

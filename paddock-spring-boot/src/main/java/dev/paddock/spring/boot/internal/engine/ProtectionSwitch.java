@@ -206,6 +206,8 @@ public final class ProtectionSwitch
     try {
       change.run();
       engines.values().forEach(byName -> byName.forEach(this::apply));
+      // Only now, because a released caller may go on to claim a key of its method's next cache.
+      engines.values().forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {
       lock.unlock();
     }
