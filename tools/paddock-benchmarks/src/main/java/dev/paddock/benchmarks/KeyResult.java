@@ -32,6 +32,7 @@ record KeyResult(Row row, String description) {
               Rows.EARLY_REFRESH.commands(), "Spring: Redis commands, with early refresh"),
           new KeyResult(Rows.OPEN_IN_VIEW, "Spring: requests with open-in-view"),
           new KeyResult(Rows.HUNG_REDIS_CALL, "Spring: the second herd while Redis hangs"),
+          new KeyResult(Rows.OUTBOX_SPRING, "Spring: a write through the outbox"),
           new KeyResult(Rows.HIT_16, "Java API: hits, against Lettuce's GET"),
           new KeyResult(Rows.HERD_P50, "Java API: from a load's end to a waiter's answer"),
           new KeyResult(Rows.LOCK, "Lock: acquire and release, uncontended"),

@@ -61,8 +61,7 @@
  *       per key. Recovery ends when a value is stored again.
  *   <li>{@code outbox}: One thread updates a row in PostgreSQL, commits and invalidates, with and
  *       without {@code synchronous_commit}. The time includes the relay's marking of rows, but not
- *       their deletion. In Spring, the write is a transactional method that evicts from an adopted
- *       cache, and its baseline has no Paddock.
+ *       their deletion.
  *   <li>{@code memory}, {@code join}: The heap is measured per idle key and per in-flight load, and
  *       Redis by MEMORY USAGE. JMH measures a hit, and joining an in-flight load against a map of
  *       futures.
