@@ -57,14 +57,14 @@ final class Extras {
   }
 
   private static final class Outbox {
-    /** Counts on the transaction's connection, before the relay can see the row. */
+    /** Counts right after the commit, because rows are inserted just before it. Delivered rows are retained. */
     static int rowsOfAnEviction(ApplicationContext instance) {
       int[] rows = {-1};
       instance.getBean(TransactionTemplate.class).executeWithoutResult(transaction -> {
         instance.getBean(CacheManager.class).getCache("prices").evict("stored");
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
           @Override
-          public void beforeCompletion() {
+          public void afterCommit() {
             rows[0] = instance.getBean(JdbcTemplate.class).queryForObject("select count(*) from paddock_outbox", Integer.class);
           }
         });
