@@ -4,21 +4,24 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /** One of the application's puts. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record AdoptedPut(
-    AdoptedWrites writes, byte[] key, byte[] value, @Nullable Duration ttl, Writes.Command<Throwable> own) {
+    AdoptedWrites writes,
+    byte[] key,
+    byte[] value,
+    @Nullable Duration ttl,
+    Writes.Command<Throwable> own) {
 
   /** Whether it stores a cacheable method's result, and so replaces no value. */
   public boolean isFill() {

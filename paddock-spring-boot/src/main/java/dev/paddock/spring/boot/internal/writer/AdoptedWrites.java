@@ -79,7 +79,9 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     }
   }
 
-  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own) throws Throwable { AdoptedPut put = new AdoptedPut(this, key, value, ttl, own);
+  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own)
+      throws Throwable {
+    AdoptedPut put = new AdoptedPut(this, key, value, ttl, own);
     Bypass bypass = bypass(KeyRange.key(key));
     if (bypass == null) {
       outbox().put(put);
@@ -87,7 +89,9 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (bypass.revokes() && !put.isFill()) {
         new Commit(this, false).fence(List.of(inEngine(KeyRange.key(key))));
       }
-      own.send(); } return null;
+      own.send();
+    }
+    return null;
   }
 
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
