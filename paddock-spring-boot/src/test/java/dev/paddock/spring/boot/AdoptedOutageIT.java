@@ -34,9 +34,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.interceptor.CacheErrorHandler;
@@ -322,6 +325,23 @@ final class AdoptedOutageIT {
       redis.console().command("CLIENT", "UNPAUSE");
     }
     eventually(() -> app.cache("books").get("2") != null);
+  }
+
+  @Tag("ci")
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void pausedWrites_areLoggedOnce(CapturedOutput output) {
+    assumeBackgroundWrites();
+    Instance app = start(context -> {}, "paddock.command-timeout=5s");
+    cache(app, Shape.PLAIN, "1");
+    redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
+    try {
+      app.library.find("2", () -> "loaded");
+      app.library.find("3", () -> "loaded");
+    } finally {
+      redis.console().command("CLIENT", "UNPAUSE");
+    }
+    assertThat(output).containsOnlyOnce("holds writes back");
   }
 
   @Tag("ci")

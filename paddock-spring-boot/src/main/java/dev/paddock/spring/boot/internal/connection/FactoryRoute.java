@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -58,6 +59,7 @@ public final class FactoryRoute {
   private final Set<Command<?>> unanswered = ConcurrentHashMap.newKeySet();
   private final Map<ByteBuffer, CompletableFuture<?>> lastOnPool = new ConcurrentHashMap<>();
   private final AtomicInteger blockedCallers = new AtomicInteger();
+  private final AtomicLong noticedSilence = new AtomicLong();
   private final ReplyDeadlines deadlines;
   private final Set<Thread> connecting = ConcurrentHashMap.newKeySet();
   private final Lanes lanes = new Lanes();
@@ -199,9 +201,20 @@ public final class FactoryRoute {
         || cause instanceof IllegalStateException; // The factory is stopped.
   }
 
-  /** Whether commands wait on a connection that has worked, but not answered for this long. */
-  public boolean isSilentFor(long nanos) {
-    return hasReplied && !unanswered.isEmpty() && System.nanoTime() - lastReplyNanos >= nanos;
+  /**
+   * Whether a connection that has worked still owes the reply to a command from before this {@link
+   * System#nanoTime}, and has answered no other since.
+   */
+  public boolean isSilentSince(long nanoTime) {
+    return hasReplied
+        && lastReplyNanos - nanoTime <= 0
+        && unanswered.stream().anyMatch(command -> command.isOwedSince(nanoTime));
+  }
+
+  /** Returns true at most once between two replies. */
+  public boolean isSilenceNew() {
+    long last = lastReplyNanos;
+    return noticedSilence.getAndSet(last) != last;
   }
 
   /** A caller that is inside a command is left to its client's timeout. */
@@ -401,6 +414,7 @@ public final class FactoryRoute {
     private final Supplier<T> blocking;
     private final @Nullable Supplier<Function<ReactiveRedisConnection, Mono<T>>> nonBlocking;
     private final boolean sweep;
+    private final long createdNanos = System.nanoTime();
 
     Command(
         byte @Nullable [] key,
@@ -413,6 +427,11 @@ public final class FactoryRoute {
       this.lane = lane;
       this.blocking = blocking;
       this.nonBlocking = nonBlocking;
+    }
+
+    /** A command also counts as unanswered while its reply's dependents run. */
+    boolean isOwedSince(long nanoTime) {
+      return createdNanos - nanoTime <= 0 && !reply.isDone();
     }
 
     boolean isReactive() {

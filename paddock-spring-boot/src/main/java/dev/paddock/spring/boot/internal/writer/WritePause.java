@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -30,15 +31,23 @@ final class WritePause {
     FactoryRoute route = read.writer().route();
     long timeout = read.writer().store().commandTimeout().toNanos();
     long step = timeout / STEPS;
-    if (ends(answer, step) || !route.isSilentFor(step)) {
+    long start = System.nanoTime();
+    if (ends(answer, step) || !route.isSilentSince(start)) {
       return false;
     }
     CompletableFuture<?> reread =
         CompletableFuture.runAsync(read::readAgain, read.cache().coordinator().executor());
-    return ends(CompletableFuture.anyOf(answer, reread), timeout)
-        && !reread.isCompletedExceptionally()
-        && !ends(answer, step)
-        && route.isSilentFor(2 * step);
+    boolean overtaken =
+        ends(CompletableFuture.anyOf(answer, reread), timeout)
+            && !reread.isCompletedExceptionally()
+            && !ends(answer, step)
+            && route.isSilentSince(start);
+    if (overtaken && route.isSilenceNew()) {
+      Logs.of(WritePause.class)
+          .warn(
+              "Redis answers reads but holds writes back, as during a planned failover. Until it answers again, this process loads missing keys without a lease.");
+    }
+    return overtaken;
   }
 
   /** An interrupt ends the wait too, and the thread keeps its flag. */
