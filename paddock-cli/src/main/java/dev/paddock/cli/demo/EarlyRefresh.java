@@ -5,7 +5,6 @@
 package dev.paddock.cli.demo;
 
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -49,11 +48,7 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
   }
 
   @Override
-  public Set<Strategy> strategies() {
-    return Set.of(strategy());
-  }
-
-  private Strategy strategy() {
+  public Strategy strategy() {
     return control ? Strategy.PADDOCK_SHORT_TTL : Strategy.PADDOCK_EARLY_REFRESH;
   }
 

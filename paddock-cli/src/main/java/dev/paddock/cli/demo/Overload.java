@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 
 /**
  * A hot key is missing while its source stalls. After the stall, the queries that keep arriving
@@ -63,11 +62,7 @@ record Overload(boolean control) implements SteadyTraffic {
   }
 
   @Override
-  public Set<Strategy> strategies() {
-    return Set.of(strategy());
-  }
-
-  private Strategy strategy() {
+  public Strategy strategy() {
     return control ? Strategy.UNPROTECTED : Strategy.PADDOCK_ASIDE;
   }
 

@@ -5,6 +5,7 @@
 package dev.paddock.cli.demo;
 
 import java.util.List;
+import java.util.Set;
 
 /** An experiment in which reads arrive at a fixed rate. It comes in a pair with its control. */
 interface SteadyTraffic extends Experiment {
@@ -19,6 +20,13 @@ interface SteadyTraffic extends Experiment {
 
   /** Returns the number of callers in each process. */
   int callers();
+
+  Strategy strategy();
+
+  @Override
+  default Set<Strategy> strategies() {
+    return Set.of(strategy());
+  }
 
   @Override
   default String name() {
