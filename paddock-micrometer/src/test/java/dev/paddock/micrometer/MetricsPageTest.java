@@ -19,7 +19,6 @@ import io.micrometer.observation.ObservationRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -97,7 +96,7 @@ final class MetricsPageTest {
     return all;
   }
 
-  /** The examples of the page and of the module's README; compiled, not run. */
+  /** The example of the page; compiled, not run. */
   static void examples(String uri, MeterRegistry registry) {
     PaddockMetrics metrics = PaddockMetrics.of(registry);
     Paddock paddock = Paddock.newBuilder().store(uri).listener(metrics).build();
@@ -105,11 +104,6 @@ final class MetricsPageTest {
     metrics.monitor(paddock);
     lock.close();
     paddock.close();
-    PaddockMetrics.newBuilder(registry)
-        .caches(List.of("posts", "users"))
-        .leaseTag(name -> name.substring(0, Math.max(0, name.indexOf(':'))))
-        .cacheManager("cacheManager")
-        .build();
   }
 
   /** The example of observations; compiled, not run. */

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.core.RedisTemplate;
 
@@ -51,25 +50,6 @@ final class UserService {
       if (user != null) {
         redis.opsForValue().set("user:" + id, user, Duration.ofMinutes(10));
       }
-    }
-    return user;
-  }
-
-  @Nullable User withALock(RedisTemplate<String, Object> redis, long id)
-      throws InterruptedException {
-    User user = (User) redis.opsForValue().get("user:" + id);
-    while (user == null) {
-      if (redis.opsForValue().setIfAbsent("lock:user:" + id, "1", Duration.ofSeconds(10))) {
-        try {
-          user = users.find(id);
-          redis.opsForValue().set("user:" + id, user, Duration.ofMinutes(10));
-          return user;
-        } finally {
-          redis.delete("lock:user:" + id);
-        }
-      }
-      TimeUnit.MILLISECONDS.sleep(50);
-      user = (User) redis.opsForValue().get("user:" + id);
     }
     return user;
   }
