@@ -13,6 +13,8 @@
 
   <properties>
     <skipITs>false</skipITs>
+    <!-- The remaining modules wait for this one, so its tests get both cores. -->
+    <forkCount>2</forkCount>
     <boot3>${project.build.directory}/boot3</boot3>
     <!-- What Spring Boot brings; inherited versions would win over those of its BOM. -->
     <h2.version>2.4.240</h2.version>
@@ -355,20 +357,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>quick-tier</id>
-      <activation>
-        <property>
-          <name>paddock.tier</name>
-          <value>quick</value>
-        </property>
-      </activation>
-      <properties>
-        <!-- The remaining modules wait for this one, so its tests get both cores. -->
-        <forkCount>2</forkCount>
-      </properties>
-    </profile>
-  </profiles>
 </project>
