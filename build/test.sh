@@ -15,6 +15,7 @@ home=$PWD
 newest_lettuce=7.7.0.RELEASE
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
 late_modules=tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts
+unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
 smoke_tests='dev.paddock.engine.*Test,dev.paddock.leases.*Test,dev.paddock.jackson*.*Test'
 smoke_its=PinnedThreadsIT,LettuceFillStoreIT,JedisFillStoreIT,HerdIT,SpringCacheIT
 
@@ -136,28 +137,29 @@ check_boot_versions() {
 
 run_quick() {
   local options=(-Dpaddock.tier=quick)
-  force_compilation
   record_tier ci "faults, several JVMs, installed programs or slow tests"
   record_tier full "version matrix and long runs"
   if [ -z "$module" ] || [[ $module == *spring-boot-compat ]]; then
     record_skip "integration tests on Spring Boot 3.5" "left to ./paddock test --ci"
   fi
   if [ -z "$module" ]; then
+    record_skip "lint, null checks and the format check" "left to ./paddock test --ci"
     record_skip "${late_modules//,/, }" "left to ./paddock test --ci"
-    options+=(-pl "!${late_modules//,/,!}")
+    verify "Unit tests and embedded servers" "${options[@]}" "${unchecked[@]}" -pl "!${late_modules//,/,!}"
+  else
+    force_compilation
+    verify "Lint, unit tests and embedded servers" "${options[@]}"
   fi
-  verify "Lint, unit tests and embedded servers" "${options[@]}"
 }
 
 run_ci() {
-  local unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
   record_tier full "version matrix and long runs"
-  if [ -z "$module" ]; then
-    module=$late_modules force_compilation
-    module=$late_modules verify "Lint and quick tests of Kotlin, the benchmarks and the example"
-  fi
-  verify "Faults, several JVMs, installed programs and slow tests" "${unchecked[@]}" \
+  force_compilation
+  verify "Lint, faults, several JVMs, installed programs and slow tests" \
     -Dpaddock.tier=ci -Dgroups=ci -DexcludedGroups=full
+  if [ -z "$module" ]; then
+    module=$late_modules verify "Quick tests of Kotlin, the benchmarks and the example" "${unchecked[@]}"
+  fi
   check_lab_page
   if find_jdk25; then
     verify "Smoke run on JDK 25" "${unchecked[@]}" -Dmaven.main.skip -Djvm="$jdk25/bin/java" \

@@ -148,24 +148,51 @@ final class TestCommandTest {
   }
 
   @Test
-  void modulesThatTheQuickTierLeavesOut_areLintedAndTestedByTheNext() throws Exception {
+  void modulesThatTheQuickTierLeavesOut_areTestedByTheNext() throws Exception {
     assertThat(run(0))
         .contains("paddock-benchmarks", "trending-posts: left to ./paddock test --ci");
     assertThat(home.resolve("target/test-quick.log"))
         .content()
         .contains("-pl !tests/paddock-kotlin,!tools/paddock-benchmarks,!examples/trending-posts ");
 
-    Path unchecked = write("tools/paddock-benchmarks/target/classes/A.class", "");
+    program("npm", "#!/bin/sh\nexit 1");
+    run(1, "--ci");
+
+    assertThat(mavenCalls("ci").get(1))
+        .contains("-pl tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts -am")
+        .doesNotContain("-Dgroups");
+    assertThat(home.resolve("tests/paddock-kotlin/target/selected")).exists();
+    assertThat(home.resolve("examples/trending-posts/target/selected")).exists();
+  }
+
+  @Test
+  void lint_thatTheQuickTierLeavesOut_runsOnEveryModuleInTheNext() throws Exception {
+    assertThat(run(0)).contains("lint, null checks and the format check: left to");
+    assertThat(mavenCalls("quick")).singleElement().asString().contains("-Dchecks=off");
+
+    Path core = write("paddock-core/target/classes/A.class", "");
+    Path late = write("tools/paddock-benchmarks/target/test-classes/A.class", "");
     maven(1, "");
     run(1, "--ci");
 
-    assertThat(home.resolve("target/test-ci.log"))
-        .content()
-        .contains("-pl tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts -am")
-        .doesNotContain("-Dchecks=off", "-Dgroups");
+    assertThat(mavenCalls("ci").get(0)).doesNotContain("-Dchecks", ".skip", "-pl");
+    assertThat(List.of(core, late)).noneMatch(Files::exists);
+  }
+
+  @Test
+  void oneModule_isLintedInTheQuickTier() throws Exception {
+    Path unchecked = write("paddock-core/target/classes/A.class", "");
+
+    run(0, "--module", "core");
+
+    assertThat(mavenCalls("quick").get(0)).doesNotContain("-Dchecks", ".skip");
     assertThat(unchecked).doesNotExist();
-    assertThat(home.resolve("tests/paddock-kotlin/target/selected")).exists();
-    assertThat(home.resolve("examples/trending-posts/target/selected")).exists();
+  }
+
+  private List<String> mavenCalls(String tier) throws IOException {
+    return Files.readAllLines(home.resolve("target/test-" + tier + ".log")).stream()
+        .filter(line -> line.startsWith("mvn "))
+        .toList();
   }
 
   @Test
@@ -187,7 +214,7 @@ final class TestCommandTest {
             "== Summary",
             "[ERROR] The forked VM terminated",
             "FAILED",
-            "in the step \"Lint, unit tests and embedded servers\"");
+            "in the step \"Unit tests and embedded servers\"");
   }
 
   @Test
