@@ -5,6 +5,7 @@
 --            expiry, - to delete V instead), 4 channels (P plain, S sharded)
 -- Reply      status (STORED, STORED_LATE, SUPERSEDED, INVALIDATED, REFUSED), now
 -- Invariant  Stores only while L still has the epoch, and replaces only the value that L names.
+--            Once the holder has written its own key, only its fill is stored.
 --            An early refresh does not restore a value that was deleted before its expiry, nor
 --            replace one whose expiry has been changed.
 --            Within an epoch a lower seq never replaces a higher one.
@@ -58,7 +59,7 @@ local function end_epoch()
   return answer('INVALIDATED')
 end
 
-if epoch == NO_EPOCH or record.epoch ~= epoch then
+if epoch == NO_EPOCH or record.epoch ~= epoch or (exclusive(record) and not mine) then
   return free('INVALIDATED')
 end
 

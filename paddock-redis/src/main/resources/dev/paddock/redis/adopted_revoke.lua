@@ -3,19 +3,23 @@
 -- KEYS       1 L
 -- ARGV       1 that load's owner, 2 the SHA-1 of the value that it is putting, or empty
 -- Reply      KEPT or DELETED
--- Invariant  L stays only if its epoch has had no grant but the owner's.
+-- Invariant  L stays only if its epoch has had no grant but the owner's. It then accepts no other
+--            fill, because a load may have borrowed that grant.
 
-local L = KEYS[1]
+-- From the named value to the tally.
+local EMPTY_FIELDS = ' ---------------------------------------- 0000000000'
+  .. ' ---------------- ---------------- 0000000000000000 0000000000000000'
+
+local L, sub = KEYS[1], string.sub
 local text = redis.pcall('GET', L)
-if type(text) == 'string' and string.sub(text, 1, 32) == ARGV[1]
-  and string.sub(text, 51, 60) == '0000000001' then
+if type(text) == 'string' and sub(text, 1, 32) == ARGV[1]
+  and sub(text, 51, 60) == '0000000001' then
+  redis.call('SETRANGE', L, '146', sub(text, 147, 266) .. sub(EMPTY_FIELDS, #text - 145) .. ' 1')
   if ARGV[2] ~= '' then
     redis.call('SETRANGE', L, '146', ' ' .. ARGV[2] .. ' 0000000000')
   end
-  if #text >= 249 then
-    -- An early refresh that deletes its own key still stores, as any load does.
-    redis.call('SETRANGE', L, '233', '0000000000000000')
-  end
+  -- An early refresh that deletes its own key still stores, as any load does.
+  redis.call('SETRANGE', L, '233', '0000000000000000')
   return 'KEPT'
 end
 redis.call('DEL', L)

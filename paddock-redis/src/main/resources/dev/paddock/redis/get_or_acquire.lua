@@ -163,7 +163,8 @@ end
 
 local epoch, seq = record.epoch, record.seq + 1
 -- An adopted value that L does not name was written by another client, which ends the epoch.
-if epoch == NO_EPOCH or seq > SEQ_MAX or (digest ~= '' and not adopted_seq(record, digest)) then
+if epoch == NO_EPOCH or seq > SEQ_MAX or exclusive(record)
+  or (digest ~= '' and not adopted_seq(record, digest)) then
   epoch, seq, tally = new_epoch, 1, 0
 end
 local grace_millis = number(grace)

@@ -173,6 +173,11 @@ local function tally_of(record)
   return number(sub(record.text, 251, 266)) or 0
 end
 
+-- Whether the holder has written its own key, which ends the epoch for all other loads.
+local function exclusive(record)
+  return sub(record.text, 268, 268) == '1'
+end
+
 -- What follows a record of this length if it is to end with a tally: empty fields, then the tally.
 local function tally_field(length, tally)
   return sub(' ---------------------------------------- 0000000000 ---------------- ----------------'

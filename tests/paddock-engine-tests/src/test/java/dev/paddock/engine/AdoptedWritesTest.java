@@ -9,6 +9,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
 import dev.paddock.internal.claim.KeyRange;
@@ -560,5 +562,31 @@ final class AdoptedWritesTest {
     assertThat(a.writes.isIdle()).isTrue();
     assertThat(a.node.events(CacheEvent.InvalidationOverflow.class)).hasSize(1);
     fleet.assertAtRest();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"evicts", "puts", "evicts and is succeeded"})
+  void loadThatWritesItsKey_fencesALoadThatBorrowedItsLease(String holder) {
+    AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
+    Grant own = a.grant(K);
+    Grant beside =
+        b.granted(b.coordinator.claim(bytes(K), true, null, Claimant.UNKNOWN.onItsOwn()));
+
+    if (holder.equals("puts")) {
+      a.writes.put(put(K, "put", own), () -> completedFuture(fleet.redis.command("SET", K, "put")));
+    } else {
+      a.writes.evict(eviction(K, own));
+    }
+    fleet.env.run();
+    if (holder.endsWith("succeeded")) {
+      // A waiter keeps the release from deleting the lease record.
+      Claim next = b.claim(K);
+      a.await(own.fail(new IllegalStateException()));
+      own = b.granted(next);
+    }
+
+    assertThat(b.fill(beside, "old")).isEqualTo(Grant.Fill.REFUSED);
+    assertThat(a.fill(own, "new")).isEqualTo(Grant.Fill.STORED);
+    assertThat(stored(K)).isEqualTo("new");
   }
 }

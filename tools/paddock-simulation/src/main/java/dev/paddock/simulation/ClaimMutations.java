@@ -98,13 +98,13 @@ final class ClaimMutations {
             "own-eviction-spares-any",
             "a load's own eviction leaves the lease of another load",
             REDIS + "adopted_revoke.lua",
-            " and string.sub(text, 1, 32) == ARGV[1]",
+            " and sub(text, 1, 32) == ARGV[1]",
             ""),
         of(
             "own-eviction-spares-epoch",
             "a load's own eviction lets an earlier load of its epoch fill",
             REDIS + "adopted_revoke.lua",
-            "and string.sub(text, 51, 60) == '0000000001'",
+            "and sub(text, 51, 60) == '0000000001'",
             ""),
         of(
             "read-before-repair",
