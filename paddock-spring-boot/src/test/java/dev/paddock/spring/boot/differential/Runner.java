@@ -139,7 +139,7 @@ final class Runner {
       transaction = null;
     } else {
       if (transaction == null) {
-        transaction = new Transaction(history, node);
+        transaction = new Transaction(history, node, caller.call.action.tenant());
       }
       transaction.add(caller);
     }

@@ -90,6 +90,7 @@ final class SchedulesIT {
     "63, ROUTING_FACTORY, a tenant's load fails with a failure backoff",
     "1, CACHE_ASIDE+ROUTING_FACTORY, tenants miss one key together",
     "57, COORDINATED+ROUTING_FACTORY, Redis restarts and then stalls",
+    "5569592647100732674, ROUTING_FACTORY, a tenant's put is deferred to the commit",
     "2, LOST_REPLY, a put after one that got no reply",
     "13, OUTBOX, connection factories are rebuilt",
     "6, OUTBOX+CUSTOM_WRITER, two instances on Jedis",

@@ -55,9 +55,9 @@ final class Transaction {
   // Only the transaction's thread uses it.
   private @Nullable Caller last;
 
-  Transaction(History history, Node node) {
+  Transaction(History history, Node node, int tenant) {
     start = history.tick();
-    Runner.daemon(() -> play(node)).start();
+    Runner.daemon(() -> play(node, tenant)).start();
   }
 
   /** Makes the call after the earlier ones. A commit ends the method. */
@@ -70,8 +70,17 @@ final class Transaction {
     queue.add(caller);
   }
 
-  private void play(Node node) {
-    var method = new FutureTask<@Nullable String>(() -> node.transactions.run(this::body), null);
+  /** The commit works for the tenant too, because deferred writes are sent from it. */
+  private void play(Node node, int tenant) {
+    var method =
+        new FutureTask<@Nullable String>(
+            () ->
+                Tenants.as(
+                    tenant,
+                    () -> {
+                      node.transactions.run(this::body);
+                      return null;
+                    }));
     method.run();
     requireNonNull(last).finish(method::get);
   }
