@@ -107,6 +107,12 @@ final class ClaimMutations {
             "and sub(text, 51, 60) == '0000000001'",
             ""),
         of(
+            "own-eviction-spares-borrower",
+            "a load's own eviction lets a load that borrowed its lease fill",
+            REDIS + "adopted_fill.lua",
+            " or (exclusive(record) and not mine)",
+            ""),
+        of(
             "read-before-repair",
             "a process reads a key whose clear is unconfirmed",
             WRITES,
