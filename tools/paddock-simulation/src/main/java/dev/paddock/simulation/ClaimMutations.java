@@ -129,6 +129,6 @@ final class ClaimMutations {
             "a load that began before a commit stores its row afterwards",
             FENCES,
             "revoke(keys, null, deleter, own)",
-            "completedFuture(true)"));
+            "CompletableFuture.completedFuture(true)"));
   }
 }
