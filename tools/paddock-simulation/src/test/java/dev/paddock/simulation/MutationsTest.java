@@ -34,6 +34,7 @@ final class MutationsTest {
   }
 
   @Tag("full")
+  @Tag("any-jdk")
   @ParameterizedTest
   @MethodSource("mutations")
   void mutation_ofTheProtocol_isCaught(Mutation mutation) throws Exception {

@@ -56,6 +56,7 @@ final class SimulationTest {
   }
 
   @Tag("full")
+  @Tag("any-jdk")
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void worlds_ofMoreFixedSeeds_keepTheInvariants(Worlds kind) {
@@ -63,6 +64,7 @@ final class SimulationTest {
   }
 
   @Tag("full")
+  @Tag("any-jdk")
   @Test
   void worlds_ofFreshSeeds_keepTheInvariants() {
     long first = new SplittableRandom().nextLong(1L << 40);
@@ -127,6 +129,7 @@ final class SimulationTest {
 
   /** Worlds in which nothing goes wrong, or nobody gets anything, would show nothing. */
   @Tag("full")
+  @Tag("any-jdk")
   @Test
   void worlds_ofAHundredSeeds_meetEveryFault() {
     for (Worlds kind : Worlds.values()) {
