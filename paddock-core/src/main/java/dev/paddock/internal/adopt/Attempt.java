@@ -75,8 +75,11 @@ record Attempt(
   @Override
   public CompletableFuture<Boolean> settled() {
     CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
-    if (settled.isDone() || engine.isClosed()) {
-      settled.complete(trustedIfLate);
+    if (engine.isClosed()) {
+      // The timer below may never fire.
+      var unused = engine.stopped().thenRun(() -> settled.complete(trustedIfLate));
+    }
+    if (settled.isDone()) {
       return settled;
     }
     long left =

@@ -333,6 +333,7 @@ public final class Engine {
   }
 
   private void closeStore(CompletableFuture<@Nullable Void> done) {
+    context.stopped().complete(true);
     try {
       gateways().forEach(Gateway::close);
       caches.values().forEach(cache -> cache.changes.close());

@@ -35,10 +35,18 @@ public final class EngineContext {
   private final AtomicInteger pendingCalls = new AtomicInteger();
   private final RunningRefreshes refreshes = new RunningRefreshes();
   private final AtomicBoolean closed;
+  private final CompletableFuture<Boolean> stopped;
 
   public EngineContext(
       Environment env, FillStore store, StoreOptions options, List<PaddockListener> listeners) {
-    this(env, store, options, Events.ofCaches(listeners), new Problems(env), new AtomicBoolean());
+    this(
+        env,
+        store,
+        options,
+        Events.ofCaches(listeners),
+        new Problems(env),
+        new AtomicBoolean(),
+        new CompletableFuture<>());
   }
 
   private EngineContext(
@@ -47,12 +55,14 @@ public final class EngineContext {
       StoreOptions options,
       Events<CacheEvent> events,
       Problems problems,
-      AtomicBoolean closed) {
+      AtomicBoolean closed,
+      CompletableFuture<Boolean> stopped) {
     this.env = env;
     this.options = options;
     this.events = events;
     this.problems = problems;
     this.closed = closed;
+    this.stopped = stopped;
     Deadlines deadlines = new Deadlines(env, options.commandTimeout().toNanos());
     this.gateway =
         new Gateway(
@@ -67,7 +77,7 @@ public final class EngineContext {
 
   /** Returns a context that shares everything with this one but the store. */
   public EngineContext on(FillStore store) {
-    return new EngineContext(env, store, options, events, problems, closed);
+    return new EngineContext(env, store, options, events, problems, closed, stopped);
   }
 
   public Problems problems() {
@@ -80,6 +90,11 @@ public final class EngineContext {
 
   public void markClosed() {
     closed.set(true);
+  }
+
+  /** Completes at the end of a close, when timers no longer run. */
+  public CompletableFuture<Boolean> stopped() {
+    return stopped;
   }
 
   /** Counts an asynchronous call until it completes. Past the limit, fails it and returns false. */

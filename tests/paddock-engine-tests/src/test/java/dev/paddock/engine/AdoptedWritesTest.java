@@ -258,6 +258,19 @@ final class AdoptedWritesTest {
     fleet.assertAtRest();
   }
 
+  @Test
+  void putDuringTheClose_waitsForAnEarlierEviction_untilTheCloseHasEnded() {
+    redis.holding = true;
+    a.writes.evict(eviction(K));
+    CompletableFuture<?> closing = a.node.paddock.closeAsync();
+    Writes.Write put = a.writes.begin(put(K, "new"));
+
+    assertThat(put.turn()).isNotDone();
+
+    fleet.env.await(closing, Duration.ofMinutes(1));
+    assertThat(put.turn()).isDone();
+  }
+
   // Fences
 
   @ParameterizedTest
