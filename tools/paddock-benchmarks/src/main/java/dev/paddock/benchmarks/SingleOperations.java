@@ -88,7 +88,11 @@ final class SingleOperations {
         Files.delete(log);
       }
     } catch (RunnerException e) {
-      throw new BenchmarkException(benchmark.getSimpleName() + " failed: " + e.getMessage(), e);
+      // JMH keeps what the benchmark threw as suppressed exceptions of the cause.
+      Throwable cause = e.getCause();
+      String thrown = cause == null ? "" : " " + List.of(cause.getSuppressed());
+      throw new BenchmarkException(
+          benchmark.getSimpleName() + " failed: " + e.getMessage() + thrown, e);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

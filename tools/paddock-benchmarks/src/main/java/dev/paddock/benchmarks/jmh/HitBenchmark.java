@@ -15,6 +15,7 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.codec.RedisCodec;
 import io.lettuce.core.codec.StringCodec;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -57,7 +58,11 @@ public class HitBenchmark {
   public void open() {
     byte[] value = new byte[200];
     if (way.equals("PADDOCK")) {
-      Paddock paddock = Paddock.newBuilder().store(LettuceRedis.connect(uri)).build();
+      Paddock paddock =
+          Paddock.newBuilder()
+              .store(LettuceRedis.connect(uri))
+              .connectTimeout(Duration.ofMinutes(1))
+              .build();
       Cache<String, byte[]> cache = paddock.<String, byte[]>cache("jmh", Codecs.bytes()).build();
       cache.put(KEY, value);
       close = paddock::close;

@@ -12,6 +12,7 @@ import dev.paddock.Codecs;
 import dev.paddock.Loader;
 import dev.paddock.Paddock;
 import dev.paddock.redis.lettuce.LettuceRedis;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -62,7 +63,11 @@ public class JoinBenchmark {
   @Setup
   public void open() {
     if (way.equals("PADDOCK")) {
-      Paddock connected = Paddock.newBuilder().store(LettuceRedis.connect(uri)).build();
+      Paddock connected =
+          Paddock.newBuilder()
+              .store(LettuceRedis.connect(uri))
+              .connectTimeout(Duration.ofMinutes(1))
+              .build();
       Cache<String, byte[]> made = connected.<String, byte[]>cache("jmh", Codecs.bytes()).build();
       paddock = connected;
       cache = made;
