@@ -3,8 +3,8 @@
 -- KEYS       1 L
 -- ARGV       1 that load's owner, 2 the SHA-1 of the value that it is putting, or empty
 -- Reply      KEPT or DELETED
--- Invariant  L stays only if its epoch has had no grant but the owner's. It then accepts no other
---            fill, because a load may have borrowed that grant.
+-- Invariant  If L stays, it accepts no other fill, because a load may have borrowed the owner's
+--            grant. Older versions ignore that, so it stays only if its epoch has had no other grant.
 
 -- From the named value to the tally.
 local EMPTY_FIELDS = ' ---------------------------------------- 0000000000'

@@ -314,6 +314,20 @@ final class AdoptedWritesTest {
   }
 
   @Test
+  void evictionByASecondLoadOfItsEpoch_deletesTheRecord_asOlderVersionsNeed() {
+    Grant first = a.grant(K);
+    AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
+    Claim next = b.claim(K);
+    a.await(first.fail(new IllegalStateException()));
+    Grant second = b.granted(next);
+    assertThat((List<?>) fleet.redis.command("KEYS", "pdk:adopted:*")).hasSize(1);
+
+    b.writes.evict(eviction(K, second));
+
+    assertThat((List<?>) fleet.redis.command("KEYS", "pdk:adopted:*")).isEmpty();
+  }
+
+  @Test
   void evictionByALoadWithoutALease_fencesTheOtherLoadsOfItsProcess() {
     fleet.redis.setOutOfMemory(true);
     Grant first = a.grant(K);

@@ -42,12 +42,6 @@ final class ClaimMutations {
             " or ttl_left > window",
             ""),
         of(
-            "hedges-do-not-double",
-            "hedged loads follow each other at a fixed interval",
-            "paddock-core/src/main/java/dev/paddock/internal/load/WaitPolicy.java",
-            "(millis << load.hedges()) + later",
-            "millis + later"),
-        of(
             "outage-load-outlives-write",
             "callers share a load without Redis that began before their own process's write",
             FENCES,
@@ -99,12 +93,6 @@ final class ClaimMutations {
             "a load's own eviction leaves the lease of another load",
             REDIS + "adopted_revoke.lua",
             " and sub(text, 1, 32) == ARGV[1]",
-            ""),
-        of(
-            "own-eviction-spares-epoch",
-            "a load's own eviction lets an earlier load of its epoch fill",
-            REDIS + "adopted_revoke.lua",
-            "and sub(text, 51, 60) == '0000000001'",
             ""),
         of(
             "own-eviction-spares-borrower",

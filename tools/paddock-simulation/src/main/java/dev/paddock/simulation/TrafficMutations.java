@@ -35,6 +35,12 @@ final class TrafficMutations {
             "? loaded",
             "? retrieve(loader, left)"),
         of(
+            "hedges-do-not-double",
+            "hedged loads follow each other at a fixed interval",
+            POLICY,
+            "(millis << load.hedges()) + later",
+            "millis + later"),
+        of(
             "failures-run-in-turn",
             "waiters retry one at a time, however many loads fail",
             POLICY,
