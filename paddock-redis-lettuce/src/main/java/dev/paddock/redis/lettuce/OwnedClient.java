@@ -132,6 +132,7 @@ final class OwnedClient implements NettyCustomizer {
       ClientOptions.Builder builder, Duration connectTimeout) {
     // Lettuce refuses this setting for RESP2 subscriptions, which cannot send AUTH.
     if (builder.build().getConfiguredProtocolVersion() != ProtocolVersion.RESP2) {
+      LettuceVersion.requireSupported();
       builder.reauthenticateBehavior(ClientOptions.ReauthenticateBehavior.ON_NEW_CREDENTIALS);
     }
     return builder

@@ -54,6 +54,7 @@ final class RedisUris {
   }
 
   private static RedisURI.Builder settings(RedisAddress address) {
+    LettuceVersion.requireSupported();
     RedisURI.Builder uri = secured(RedisURI.builder(), address).withDatabase(address.database());
     String password = address.password();
     if (password != null && address.user() != null) {

@@ -1,0 +1,23 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+/** Spring Boot before 3.5 manages a Lettuce that is too old for a client of Paddock's own. */
+final class LettuceVersion {
+  private static final String ADDED_IN_6_6 = "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
+
+  private LettuceVersion() {}
+
+  static void requireSupported() {
+    try {
+      Class.forName(ADDED_IN_6_6, false, LettuceVersion.class.getClassLoader());
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException(
+          "Paddock needs Lettuce 6.6 or later to open its own connections. Upgrade lettuce-core, or"
+              + " on Spring Boot use paddock-spring-boot-adopt, which uses the application's connections",
+          e);
+    }
+  }
+}

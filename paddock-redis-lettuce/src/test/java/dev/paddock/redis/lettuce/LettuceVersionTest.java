@@ -1,0 +1,51 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.lettuce;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class LettuceVersionTest {
+  @ParameterizedTest
+  @CsvSource({
+    "connect, redis://127.0.0.1:1",
+    "leases, redis://127.0.0.1:1",
+    "redlock, 'redlock://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3'"
+  })
+  void uri_onAnOlderLettuce_namesTheVersionThatIsNeeded(String method, String uri)
+      throws Exception {
+    try (URLClassLoader older = withoutReauthentication()) {
+      var open = older.loadClass(LettuceRedis.class.getName()).getMethod(method, String.class);
+
+      assertThatThrownBy(() -> open.invoke(null, uri))
+          .cause()
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("Lettuce 6.6 or later");
+    }
+  }
+
+  private static URLClassLoader withoutReauthentication() throws Exception {
+    List<URL> urls = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      urls.add(new File(entry).toURI().toURL());
+    }
+    return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()) {
+      @Override
+      protected Class<?> findClass(String name) throws ClassNotFoundException {
+        if (name.endsWith("$ReauthenticateBehavior")) {
+          throw new ClassNotFoundException(name);
+        }
+        return super.findClass(name);
+      }
+    };
+  }
+}
