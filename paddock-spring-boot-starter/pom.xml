@@ -74,18 +74,6 @@
   </dependencies>
 
   <build>
-    <pluginManagement>
-      <plugins>
-        <plugin>
-          <groupId>org.codehaus.mojo</groupId>
-          <artifactId>flatten-maven-plugin</artifactId>
-          <configuration>
-            <!-- The comment at the top makes Gradle look for the module file. -->
-            <keepCommentsInPom>true</keepCommentsInPom>
-          </configuration>
-        </plugin>
-      </plugins>
-    </pluginManagement>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -143,4 +131,35 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <!-- The comment at the top makes Gradle look for the module file. Flattening removes it,
+               and the option that keeps comments removes the POM's namespace instead. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.2.0</version>
+            <executions>
+              <execution>
+                <id>gradle-marker</id>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <target>
+                    <replace file="${project.build.directory}/.flattened-pom.xml" encoding="UTF-8" failOnNoReplacements="true" token="&lt;modelVersion&gt;" value="&lt;!-- do_not_remove: published-with-gradle-metadata --&gt;&#10;  &lt;modelVersion&gt;"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
