@@ -159,8 +159,21 @@ final class SharingRules {
     }
     List<TrafficCall> row = timeoutsInARow(load, load.loadStart, true);
     return isOverload(row.stream().filter(each -> each.loadEnd < load.missed).toList())
+        && !cannotShare(load, row.get(row.size() - 1))
         && key.calls().stream()
             .noneMatch(call -> call.isNear(load) && hasLostTwoLoads(call, load.loadStart));
+  }
+
+  /** After a timeout, a waiter with a connection loads if its process's latest one had none. */
+  private boolean cannotShare(TrafficCall waiter, TrafficCall latest) {
+    return waiter.transaction != null
+        && latest.transaction == null
+        && key.loads().stream()
+            .anyMatch(
+                load ->
+                    load.ending == Ending.TIMED_OUT
+                        && load.loadEnd > waiter.missed - SLACK
+                        && load.loadEnd <= waiter.loadStart);
   }
 
   /** Even under overload, such waiters share a load beside the lease holder's. */

@@ -92,6 +92,11 @@ final class SimulationTest {
     run(List.of(Worlds.LIMIT), 606_394_916_438L, 1, 100_000);
   }
 
+  @Test
+  void traffic_waiterWithAConnectionUnderOverload_runsItsOwnLoad() {
+    run(List.of(Worlds.TRAFFIC), 306_731_371_814L, 1, 100_000);
+  }
+
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void world_ofTheSameSeed_takesTheSameCourse(Worlds kind) {
