@@ -351,8 +351,8 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "an adopted value is stored although it was evicted in mid-load",
             REDIS + "adopted_fill.lua",
             Worlds.ADOPTED,
-            "if epoch == NO_EPOCH or record.epoch ~= epoch then",
-            "if record.absent then"),
+            "if epoch == NO_EPOCH or record.epoch ~= epoch or",
+            "if record.absent or"),
         of(
             "adopted-overwrites-put",
             "a fill replaces what an instance without Paddock wrote in mid-load",
