@@ -14,7 +14,7 @@ home=$PWD
 # The build compiles against the oldest supported version.
 newest_lettuce=7.7.0.RELEASE
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
-late_modules=tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts
+late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
 smoke_tests='dev.paddock.engine.*Test,dev.paddock.leases.*Test,dev.paddock.jackson*.*Test'
 smoke_its=PinnedThreadsIT,LettuceFillStoreIT,JedisFillStoreIT,HerdIT,SpringCacheIT
@@ -158,7 +158,7 @@ run_ci() {
   verify "Lint, faults, several JVMs, installed programs and slow tests" \
     -Dpaddock.tier=ci -Dgroups=ci -DexcludedGroups=full
   if [ -z "$module" ]; then
-    module=$late_modules verify "Quick tests of Kotlin, the benchmarks and the example" "${unchecked[@]}"
+    module=$late_modules verify "Quick tests of the remaining modules" "${unchecked[@]}"
   fi
   check_lab_page
   if find_jdk25; then

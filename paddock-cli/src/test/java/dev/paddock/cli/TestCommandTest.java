@@ -153,13 +153,17 @@ final class TestCommandTest {
         .contains("paddock-benchmarks", "trending-posts: left to ./paddock test --ci");
     assertThat(home.resolve("target/test-quick.log"))
         .content()
-        .contains("-pl !tests/paddock-kotlin,!tools/paddock-benchmarks,!examples/trending-posts ");
+        .contains(
+            "-pl !tests/paddock-compatibility-tests,!tests/paddock-kotlin,",
+            "!tools/paddock-benchmarks,!examples/trending-posts ");
 
     program("npm", "#!/bin/sh\nexit 1");
     run(1, "--ci");
 
     assertThat(mavenCalls("ci").get(1))
-        .contains("-pl tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts -am")
+        .contains(
+            "-pl tests/paddock-compatibility-tests,tests/paddock-kotlin,",
+            "tools/paddock-benchmarks,examples/trending-posts -am")
         .doesNotContain("-Dgroups");
     assertThat(home.resolve("tests/paddock-kotlin/target/selected")).exists();
     assertThat(home.resolve("examples/trending-posts/target/selected")).exists();

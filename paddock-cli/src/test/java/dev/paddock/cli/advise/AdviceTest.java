@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -196,6 +197,7 @@ final class AdviceTest {
   }
 
   /** From one load to the next it is the TTL and the load, less what was left at the refresh. */
+  @Tag("ci")
   @ParameterizedTest
   @CsvSource({"100, 1, 60", "20, 0.5, 20", "4, 0.5, 20"})
   void earlyRefresh_comesAsEarlyAndMissesAsFewExpiriesAsPredicted(
