@@ -195,6 +195,11 @@ final class WaitingRules {
         || (hedge.transaction != null && load.transaction == null);
   }
 
+  /** A transaction that has waited long enough for commits runs its own method, without a hedge. */
+  private static boolean mayStopWaitingForCommit(TrafficCall call, TrafficCall load) {
+    return call.transaction != null && load.loadEnd <= call.loadStart;
+  }
+
   /** A load beside another one, or after its value, needs a reason. */
   private void checkNeeded(TrafficCall call) {
     long now = call.loadStart;
@@ -212,8 +217,7 @@ final class WaitingRules {
             .toList();
     if (!enough.isEmpty()
         && key.others(call, now - SLACK, now)
-            .noneMatch(
-                load -> mayHedge(call, load) || (call.transaction != null && load.loadEnd <= now))
+            .noneMatch(load -> mayHedge(call, load) || mayStopWaitingForCommit(call, load))
         && !mayBypass(call)
         && !followsLostLoads(call, enough)) {
       world.violate(Invariant.I10, call + " loaded although " + enough.get(0) + " did");
@@ -300,6 +304,7 @@ final class WaitingRules {
         && now > answering
         && !world.shape.tenants
         && key.others(call, now, now).anyMatch(call::isNear)
+        && key.others(call, now, now).noneMatch(load -> mayStopWaitingForCommit(call, load))
         && key.others(call, call.missed, now).allMatch(load -> load.released > now)) {
       world.violate(Invariant.I29, call + " hedged a load without asking Redis");
     }

@@ -97,6 +97,11 @@ final class SimulationTest {
     run(List.of(Worlds.TRAFFIC), 306_731_371_814L, 1, 100_000);
   }
 
+  @Test
+  void traffic_transactionThatStopsWaitingForACommit_isNoHedge() {
+    run(List.of(Worlds.TRAFFIC), 333_099_880_364L, 1, 100_000);
+  }
+
   @ParameterizedTest
   @EnumSource(Worlds.class)
   void world_ofTheSameSeed_takesTheSameCourse(Worlds kind) {
