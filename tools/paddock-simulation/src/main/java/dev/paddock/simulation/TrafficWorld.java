@@ -262,6 +262,7 @@ final class TrafficWorld extends FleetWorld {
       TrafficHistory.OfKey ofKey = history.of(TrafficShape.key(key));
       new SharingRules(this, ofKey).check();
       new WaitingRules(this, ofKey).check();
+      new BypassRules(this, ofKey).check();
     }
     WaitingRules.checkCommitWaits(this);
   }

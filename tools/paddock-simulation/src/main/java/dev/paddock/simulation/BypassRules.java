@@ -1,0 +1,96 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.TrafficHistory.SLACK;
+
+import dev.paddock.simulation.TrafficCall.Ending;
+
+/** When the callers of one key do not wait, and that their values are stored all the same (I27). */
+final class BypassRules {
+  private final TrafficWorld world;
+  private final TrafficHistory history;
+  private final TrafficHistory.OfKey key;
+  private final SharingRules sharing;
+
+  BypassRules(TrafficWorld world, TrafficHistory.OfKey key) {
+    this.world = world;
+    this.history = world.history;
+    this.key = key;
+    this.sharing = new SharingRules(world, key);
+  }
+
+  void check() {
+    for (TrafficCall call : key.calls()) {
+      if (call.waitEnd() - call.missed > SLACK && history.isCalm(call.waitEnd())) {
+        checkBypass(call);
+      }
+    }
+    for (TrafficCall load : key.loads()) {
+      if (load.ending == Ending.VALUE
+          && history.isCalm(load.released)
+          && !load.stored
+          && !key.isInvalidated(load, load.released + SLACK)
+          && !mayBeUndone(load)) {
+        world.violate(Invariant.I27, "the value of " + load + " was not stored");
+      }
+    }
+  }
+
+  /** Behind a signal, an invalidated load writes its value and then deletes whatever is there. */
+  private boolean mayBeUndone(TrafficCall load) {
+    return world.shape.tenants
+        && key.others(load, load.released - SLACK, load.released + SLACK)
+            .anyMatch(other -> key.isInvalidated(other, load.released));
+  }
+
+  /** A process whose own loads have just been in vain lets no new caller wait. */
+  private void checkBypass(TrafficCall call) {
+    TrafficCall before = null;
+    TrafficCall cause = null;
+    long since = 0;
+    long began = 0;
+    for (TrafficCall load : key.loads()) {
+      if (load.released >= call.missed + SLACK) {
+        break;
+      }
+      if (load.ending == Ending.VALUE) {
+        before = null;
+        cause = null;
+        since = load.released + SLACK;
+      } else if (load.isNear(call)
+          && load.isInVain()
+          && load.released > since
+          && load.released < call.missed) {
+        boolean again =
+            before != null
+                && isSoonAfter(before, load.loadStart)
+                && load.loadNanos() < 5 * before.loadNanos()
+                && load.released == load.loadEnd;
+        cause = again || load.ending == Ending.UNSTORED ? load : null;
+        began = before == null || load.ending == Ending.UNSTORED ? load.released : before.released;
+        before = load;
+      }
+    }
+    if (cause != null
+        && isSoonAfter(cause, call.missed)
+        && !hasFoundValue(call, began)
+        && !sharing.mayBeOverloaded(call, call.missed + SLACK)
+        && !sharing.mayBeOverloaded(call, call.missed)) {
+      world.violate(Invariant.I27, call + " waited just after the load of " + cause);
+    }
+  }
+
+  /** A value in Redis ends a bypass, even if it is another tenant's. */
+  private boolean hasFoundValue(TrafficCall call, long since) {
+    return key.calls().stream()
+        .filter(other -> other.isNear(call) && !other.loads() && other.answer != null)
+        .anyMatch(other -> other.answered >= since && other.answered <= call.missed + SLACK);
+  }
+
+  private static boolean isSoonAfter(TrafficCall load, long time) {
+    return load.released <= time && time < load.released + 2 * load.loadNanos() - SLACK;
+  }
+}
