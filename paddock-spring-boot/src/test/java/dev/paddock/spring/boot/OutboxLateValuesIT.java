@@ -9,6 +9,7 @@ import static dev.paddock.spring.boot.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
@@ -363,6 +364,42 @@ final class OutboxLateValuesIT {
 
       eventually(() -> calls("set") == 1);
       eventually(() -> cached(other, "k") == null);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"off", "observe"})
+  void unprotectedLoadThatIsStoredAfterItsRollback_isEvicted(String mode) throws Exception {
+    try (ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
+      Instance app =
+          start(
+              proxy.port(),
+              "adopted",
+              "paddock.outbox.poll-interval=1m",
+              "paddock.defaults.protection=" + mode);
+      Prices prices = app.context.getBean(Prices.class);
+      CompletableFuture<Boolean> rolledBack = new CompletableFuture<>();
+
+      new TransactionTemplate(manager)
+          .executeWithoutResult(
+              status -> {
+                prices.change("other");
+                proxy.commands =
+                    words -> {
+                      if (words.contains(ChangeLog.KEY)) {
+                        rolledBack.join();
+                      }
+                      return words;
+                    };
+                prices.findSynchronized("k", "undone");
+                status.setRollbackOnly();
+              });
+      // A read waits for the eviction, which needs no change log.
+      assertThat(cached(app, "k")).isNull();
+      rolledBack.complete(true);
+
+      eventually(() -> calls("set") == 1);
+      eventually(() -> cached(app, "k") == null);
     }
   }
 

@@ -115,7 +115,9 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
       Supplier<CompletionStage<?>> send =
           check == null ? put::store : () -> storeChecked(put, check, fill);
       if (fill) {
-        var unused = send.get();
+        CompletionStage<?> sent = send.get();
+        // A fill has no place in the order of writes, so a rollback's eviction can overtake it.
+        recorder.onRollback(() -> sent.whenComplete((stored, failure) -> undo(put)));
       } else if (unfinished == null) {
         put.enqueue(send);
       } else {
