@@ -251,7 +251,7 @@ final class OrderedWrites implements Writes {
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
           // Nobody waits for a put, and its value refuses the fills of its own route.
-          if (failure == null || (write.isPut && own.isEmpty())) {
+          if (failure == null || (change.value() != null && own.isEmpty())) {
             send(write, change.value(), command);
           } else {
             ended(write, change.value(), failure);

@@ -93,6 +93,11 @@ final class SimulationTest {
   }
 
   @Test
+  void claims_replayOfAPutWhoseRevocationFails_isRetried() {
+    run(List.of(Worlds.CLAIMS), 988_702_615_043L, 1, 100_000);
+  }
+
+  @Test
   void traffic_waiterWithAConnectionUnderOverload_runsItsOwnLoad() {
     run(List.of(Worlds.TRAFFIC), 306_731_371_814L, 1, 100_000);
   }
