@@ -249,7 +249,10 @@ final class LeaseRequests<K, V> {
       events.unstorable(key, "a key is invalidated faster than it loads");
       return "invalidated faster than loads end";
     }
-    return releasesSeen >= MAX_RELEASES ? "two loads in other processes stored nothing" : null;
+    // Adaptive waiting counts lost loads for each caller, and stores the load that follows them.
+    return releasesSeen >= MAX_RELEASES && !table.waiting.isOn()
+        ? "two loads in other processes stored nothing"
+        : null;
   }
 
   boolean isFromCurrentEpoch(StoredEntry entry) {

@@ -93,6 +93,36 @@ final class LostLoadsTest {
   }
 
   @Test
+  void loadsLostBeforeACallerCame_doNotCountForIt_andItsOwnLoadIsStored() {
+    Duration lag = Duration.ofMillis(1);
+    fleet.redis.setInterceptor(
+        request ->
+            request.client().equals("b")
+                ? RequestFate.DELIVERED.delayed(lag, lag)
+                : RequestFate.DELIVERED);
+    Grant holder = a.grant("k");
+    Claim leaving = b.claim("k");
+    holder = giveUpAndRetry(holder);
+    Claim staying = b.claim("k");
+    leaving.answer().cancel(false);
+
+    holder = giveUpAndRetry(holder);
+    assertThat(staying.answer()).isNotDone();
+
+    giveUpAndRetry(holder);
+    assertThat(b.fill(b.granted(staying), "v")).isEqualTo(Fill.STORED);
+  }
+
+  /** The holder's caller leaves, and a waiter in the same process takes the lease. */
+  private Grant giveUpAndRetry(Grant holder) {
+    Claim next = a.claim("k");
+    fleet.advance(MOMENT);
+    holder.giveUp();
+    fleet.advance(MOMENT);
+    return a.granted(next);
+  }
+
+  @Test
   void invalidatedLoadThatFails_wakesTheWaitersInOtherProcesses() {
     Grant first = a.grant("k");
     Claim waiter = b.claim("k");
