@@ -15,6 +15,7 @@ import java.util.Objects;
 /** What the callers of one key may get (I25), and how an overloaded source changes that (I28). */
 final class SharingRules {
   private static final int OVERLOAD_LOADS = 5;
+  private static final long COMMIT_WAIT = 2 * SECOND;
 
   private final TrafficWorld world;
   private final TrafficHistory history;
@@ -75,9 +76,17 @@ final class SharingRules {
         && here.get(0).loadStart > call.missed
         && here.get(0).released < call.loadStart
         && key.others(call, 0, call.loadStart).noneMatch(TrafficCall::isInVain)
-        && here.get(0).transaction == null) {
+        && here.get(0).transaction == null
+        && !mayHaveAskedBeforeEnd(call, here.get(0))) {
       world.violate(Invariant.I25, call + " loaded instead of sharing " + here.get(0).outcome);
     }
+  }
+
+  /** A request to replace an invalidated or overdue load may be granted just as that load ends. */
+  private boolean mayHaveAskedBeforeEnd(TrafficCall call, TrafficCall load) {
+    return history.isCalm(call.loadStart)
+        && call.loadStart - load.released <= SLACK
+        && (key.isInvalidated(load, call.loadStart) || WaitingRules.mayHedge(call, load));
   }
 
   private void checkPassedOn(TrafficCall call, TrafficCall from) {
@@ -160,6 +169,7 @@ final class SharingRules {
     List<TrafficCall> row = timeoutsInARow(load, load.loadStart, true);
     return isOverload(row.stream().filter(each -> each.loadEnd < load.missed).toList())
         && !cannotShare(load, row.get(row.size() - 1))
+        && !hasWaitedEnoughForCommits(load)
         && key.calls().stream()
             .noneMatch(call -> call.isNear(load) && hasLostTwoLoads(call, load.loadStart));
   }
@@ -176,13 +186,33 @@ final class SharingRules {
                         && load.loadEnd <= waiter.loadStart);
   }
 
+  /** Even under overload, a transaction waits for commits for only one hedge time in total. */
+  private boolean hasWaitedEnoughForCommits(TrafficCall call) {
+    if (call.transaction == null) {
+      return false;
+    }
+    long waited =
+        history.calls.stream()
+            .filter(each -> call.transaction.equals(each.transaction))
+            .filter(each -> each.missed <= call.missed)
+            .mapToLong(each -> each.waitEnd() - each.missed)
+            .sum();
+    return waited >= SECOND - SLACK
+        && key.others(call, call.loadStart - SLACK, call.loadStart)
+            .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
+  }
+
   /** Even under overload, such waiters share a load beside the lease holder's. */
   private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
-        && key.others(waiter, waiter.missed, time)
-                .filter(load -> load.ending == Ending.LEFT || key.isInvalidated(load, time))
-                .count()
-            >= 2;
+        && key.others(waiter, waiter.missed, time).filter(load -> isLost(load, time)).count() >= 2;
+  }
+
+  /** A load whose commit is overdue gives its lease back, like one whose caller has left. */
+  private boolean isLost(TrafficCall load, long time) {
+    return load.ending == Ending.LEFT
+        || key.isInvalidated(load, time)
+        || Math.min(load.released, time) - load.loadEnd >= COMMIT_WAIT;
   }
 
   private void checkOneAtATime(TrafficCall load, TrafficCall earlier) {
