@@ -86,8 +86,21 @@ final class BypassRules {
   /** A value in Redis ends a bypass, even if it is another tenant's. */
   private boolean hasFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
-        .filter(other -> other.isNear(call) && !other.loads() && other.answer != null)
-        .anyMatch(other -> other.answered >= since && other.answered <= call.missed + SLACK);
+        .filter(other -> !other.loads() && other.answer != null)
+        .filter(other -> other.answered >= since && other.answered <= call.missed + SLACK)
+        .anyMatch(other -> other.isNear(call) || maySignalTo(other, call));
+  }
+
+  /** A caller that finds a value after its miss signals that to the processes that are waiting. */
+  private boolean maySignalTo(TrafficCall finder, TrafficCall call) {
+    return world.shape.tenants
+        && finder.missed != TrafficCall.NEVER
+        && finder.answer instanceof String
+        && key.calls().stream()
+            .filter(call::isNear)
+            .anyMatch(
+                near ->
+                    near.missed <= finder.answered + SLACK && near.waitEnd() >= finder.answered);
   }
 
   private static boolean isSoonAfter(TrafficCall load, long time) {
