@@ -163,7 +163,7 @@ final class FillWriter {
     return done;
   }
 
-  /** Replaces the note of a lease. Never fails. */
+  /** Replaces the note of a lease, or releases the lease if it was invalidated. Never fails. */
   CompletionStage<Boolean> note(StoreKey key, FillLease lease, long note) {
     long millis = lease.leaseMillis();
     CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -175,7 +175,13 @@ final class FillWriter {
             gateway
                 .store()
                 .extend(key, lease.owner, lease.epoch, millis, graceMillis(millis), note),
-        (outcome, error) -> done.complete(outcome == ExtendOutcome.EXTENDED));
+        (outcome, error) -> {
+          if (outcome == ExtendOutcome.INVALIDATED) {
+            // The waiters do not get the note, and may not have heard of the invalidation.
+            releaseEarly(key, lease.owner);
+          }
+          done.complete(outcome == ExtendOutcome.EXTENDED);
+        });
     return done;
   }
 

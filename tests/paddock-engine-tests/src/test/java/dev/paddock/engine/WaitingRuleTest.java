@@ -17,6 +17,7 @@ import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientConnectionException;
@@ -341,6 +342,22 @@ final class WaitingRuleTest {
 
     // Another process hears of a commit 20 ms late.
     assertThat(total).isBetween(ofMillis(900), ofMillis(1_000 + 6 * 20));
+  }
+
+  @Test
+  void evictedLoadThatWaitsForItsCommit_wakesTheWaitersInOtherProcesses() {
+    start(2);
+    takes = ofMillis(100);
+    Request holder = request(0, "k");
+    holder.transaction = new AtomicLong();
+    holder.send();
+    Request waiter = request(1, "k").send();
+    fleet.advance(ofMillis(10));
+
+    fleet.redis.command("DEL", AdoptedForm.leaseKey(bytes("k")));
+    fleet.advance(ofSeconds(1));
+
+    assertOwnOutcomes(List.of(waiter), ofMillis(100 + 20 + 100));
   }
 
   @Test
