@@ -65,25 +65,45 @@ final class WaitingRules {
         }
       }
       long before = from + SLACK;
-      from = awaited.get(awaited.size() - 1).released;
+      TrafficCall last = awaited.get(awaited.size() - 1);
+      from = last.released;
       if (call.waitEnd() <= from + SLACK) {
         return;
+      }
+      boolean signalled = maySignal(call, awaited, from);
+      if (signalled) {
+        // After another tenant's signal, a caller claims the key again and counts afresh.
+        failures = 0;
       }
       if (key.others(call, from - 1, from - 1)
           .anyMatch(load -> load.isNear(call) && load.loadStart > before)) {
         // It may share a later load of its own process.
         continue;
       }
-      if (awaited.stream().anyMatch(this::isLost)) {
+      if (signalled || awaited.stream().anyMatch(this::isLost)) {
         lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
-        // After another tenant's signal, a caller claims the key again and counts afresh.
-        failures = world.shape.tenants ? 0 : failures;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
         world.violate(Invariant.I26, call + " still waited after the results of " + awaited);
-      } else if (++failures == 2) {
+      } else if (!isHedgedAsItEnds(call, last) && ++failures == 2) {
         world.violate(Invariant.I26, call + " still waited after a second failure: " + awaited);
       }
     }
+  }
+
+  /** A tenant signals after its load, and also if it gets the lease and then finds its value. */
+  private boolean maySignal(TrafficCall call, List<TrafficCall> awaited, long end) {
+    return world.shape.tenants
+        && (awaited.stream().anyMatch(this::isLost)
+            || key.calls().stream()
+                .filter(other -> !other.isOfTenant(call) && !other.loads() && other.stayed())
+                .anyMatch(other -> other.waitsAt(end) && other.answered <= end + SLACK));
+  }
+
+  /** Waiters that are turning to a hedge in their process do not hear how the overdue load ends. */
+  private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
+    return key.others(call, load.released - SLACK, load.released + SLACK)
+        .filter(hedge -> hedge.isNear(call) && hedge.loadStart >= load.released - SLACK)
+        .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
   /** Waiters do not count a load that they leave because it is overdue. */
@@ -183,7 +203,8 @@ final class WaitingRules {
         .anyMatch(
             load ->
                 load.ending == Ending.UNSTORED
-                    || inVain.stream().anyMatch(other -> areConsecutive(load, other)));
+                    || inVain.stream().anyMatch(other -> areConsecutive(load, other))
+                    || isSecondForAWaiter(load, call.loadStart));
   }
 
   /** A waiter that has not noticed an eviction takes the earlier holder's start for the load's. */
@@ -206,9 +227,19 @@ final class WaitingRules {
 
   private boolean areConsecutive(TrafficCall one, TrafficCall other) {
     return !one.equals(other)
-        && ((one.loadStart <= bypassEnd(other) && other.loadStart <= bypassEnd(one))
-            || key.calls().stream()
-                .anyMatch(call -> call.waitsAt(one.released) && call.waitsAt(other.released)));
+        && one.loadStart <= bypassEnd(other)
+        && other.loadStart <= bypassEnd(one);
+  }
+
+  /** A waiter counts its failures even if an invalidated load has had a value between them. */
+  private boolean isSecondForAWaiter(TrafficCall load, long now) {
+    return key.calls().stream()
+        .filter(waiter -> waiter.waitsAt(load.released))
+        .anyMatch(
+            waiter ->
+                key.others(load, waiter.missed, now)
+                    .filter(other -> other.isInVain() && other.released <= now)
+                    .anyMatch(other -> waiter.waitsAt(other.released)));
   }
 
   /** Whether a caller in its process has waited for two lost loads, and they share this one. */
