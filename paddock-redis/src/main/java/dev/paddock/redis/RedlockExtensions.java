@@ -69,24 +69,25 @@ final class RedlockExtensions {
    * because nobody relies on the lease's validity any more.
    */
   CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
-    byte[] key = RedlockKeys.of(name)[0];
+    byte[][] keys = RedlockKeys.of(name);
     return new Extending("RELEASE", name, owner, millis)
         .start(
             server ->
                 LeaseResends.send(
                     server.transport(),
-                    key,
+                    keys[0],
                     name,
                     () ->
                         server.vote(
-                            LeaseScript.LEASE_EXPIRE.text(),
+                            RedlockScript.REDLOCK_EXPIRE.text(),
                             "RELEASE",
                             "the lease " + name + " on " + server,
-                            new byte[][] {key},
+                            keys,
                             new byte[][] {
                               RedlockGroup.ascii(owner),
                               ScriptArguments.plain(millis),
-                              server.channels()
+                              server.channels(),
+                              group.fingerprint()
                             },
                             LeaseReplies::expiry),
                     Copy::kept));

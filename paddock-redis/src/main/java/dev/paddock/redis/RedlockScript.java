@@ -12,6 +12,7 @@ enum RedlockScript {
   REDLOCK_ACQUIRE(true),
   REDLOCK_COMMIT(true),
   REDLOCK_EXTEND(false),
+  REDLOCK_EXPIRE(false),
   REDLOCK_INSPECT(false),
   REDLOCK_STATUS(false),
   REDLOCK_COUNTERS(false),

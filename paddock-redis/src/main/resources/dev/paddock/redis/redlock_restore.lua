@@ -4,7 +4,7 @@
 -- ARGV       1 owner, 2 lease ms without leading zeros, 3 token, 4 not after (server ms),
 --            5 holder label
 -- Reply      status (EXTENDED if restored, else LOST), now
--- Invariant  Never replaces a lease and issues no token. Marks the copy with r for REDLOCK_EXTEND.
+-- Invariant  Never replaces a lease and issues no token. Marks the copy with r.
 
 if now > number(ARGV[4]) or read('PTTL', L) ~= -2 then
   return {'LOST', now_digits()}

@@ -175,6 +175,35 @@ final class MinimumHoldTest {
   }
 
   @Test
+  void redlock_oneOfTwoCopiesIsLost_theOtherStillKeepsOthersOut() {
+    LeaseLock lock = fleet.process(Store.REDLOCK);
+    LeaseLock other = fleet.process(Store.REDLOCK);
+    fleet.group.server(0).setInterceptor(request -> RequestFate.NOT_SENT);
+    Lease lease = fleet.acquire(lock, BRIEF);
+    assertThat(fleet.done(lease.releaseAfter(Duration.ofSeconds(24))))
+        .isEqualTo(LeaseOutcome.RELEASED);
+    env.advance(Duration.ofSeconds(5));
+
+    fleet.group.server(1).flushAll();
+    fleet.intercept(request -> RequestFate.DELIVERED);
+
+    assertThat(millisToAcquire(other)).isBetween(18_900L, 19_100L);
+  }
+
+  @Test
+  void redlock_copyOnAServerThatDoesNotVote_confirmsNoHold() {
+    LeaseLock lock = fleet.process(Store.REDLOCK);
+    Lease lease = fleet.acquire(lock, BRIEF);
+    fleet.group.server(0).flushAll();
+    assertThat(fleet.done(lease.extendAsync())).isEqualTo(ExtensionOutcome.EXTENDED);
+    env.advance(Duration.ofMillis(100));
+    fleet.group.server(1).setInterceptor(request -> RequestFate.NOT_SENT);
+
+    assertThat(fleet.done(lease.releaseAfter(Duration.ofSeconds(10))))
+        .isEqualTo(LeaseOutcome.UNKNOWN);
+  }
+
+  @Test
   void redlock_holdOfALostLease_leavesNoCopy() {
     LeaseLock lock = fleet.process(Store.REDLOCK);
     Lease lease = fleet.acquire(lock, BRIEF);

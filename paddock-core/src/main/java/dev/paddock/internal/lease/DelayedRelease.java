@@ -80,8 +80,13 @@ final class DelayedRelease {
                 onKept(now + millis * 1_000_000L, reply.millis(), expires);
               } else {
                 warnIfEarly(engine.env().nanoTime(), "the store lost it");
-                // A minority of the servers may still have it.
-                release(released -> {});
+                // A minority of the servers may still have it. After a confirmed hold, those keep
+                // others out for as long as the servers that forgot it cannot vote.
+                if (answered) {
+                  stepAfter(Long.MAX_VALUE);
+                } else {
+                  release(released -> {});
+                }
               }
               then.accept(reply == null ? null : reply.extended());
             },

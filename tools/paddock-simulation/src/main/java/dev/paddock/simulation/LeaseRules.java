@@ -131,7 +131,7 @@ final class LeaseRules {
       if (status.equals("EXTENDED") && owner.equals(holder) && after != null) {
         deadlineMillis = now + after.ttlMillis();
       }
-    } else if (name.equals("LEASE_EXPIRE")) {
+    } else if (name.endsWith("_EXPIRE")) {
       if (owner.equals(holder) && status.equals("RELEASED") && after != null) {
         deadlineMillis = now + after.ttlMillis();
       }
