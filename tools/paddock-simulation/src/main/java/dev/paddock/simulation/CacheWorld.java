@@ -25,6 +25,7 @@ import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.KeyState;
 import dev.paddock.testkit.RedisRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -132,6 +133,30 @@ final class CacheWorld extends World {
     /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
     long putFailedNanos = -1;
 
+    /** The server's time when the replay queue last had no room for the key; 0 if never. */
+    private long droppedMillis;
+
+    /** Whether a read has since queued the key again, as it does for an adopted value. */
+    private boolean requeued;
+
+    /** When that invalidation was replayed. */
+    private long replayedNanos;
+
+    /** Whether a call may take a value for older than an invalidation that was dropped here. */
+    boolean distrusts(long loadStartMillis, long callNanos) {
+      if (droppedMillis == 0) {
+        return false;
+      }
+      if (settings.adopted) {
+        // Such a value has no load time.
+        return callNanos <= replayedNanos;
+      }
+      // Each clock may be 1% off, and the process knows the server's only within a round trip.
+      long driftMillis = (server().clockMillis() - droppedMillis) / 50;
+      Duration margin = config().tagSkew().plus(config().holdOff()).plus(settings.commandTimeout);
+      return loadStartMillis <= droppedMillis + driftMillis + margin.toMillis();
+    }
+
     long ownFloor() {
       return floorAge == truth.age() ? floor : 0;
     }
@@ -209,8 +234,20 @@ final class CacheWorld extends World {
         leasedLoads++;
       } else if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
         putFailedNanos = clockwork.now();
-      } else if (event instanceof CacheEvent.InvalidationQueued) {
+      } else if (event instanceof CacheEvent.InvalidationQueued queued) {
         queuedMoment = truth.begin().moment();
+        requeued &= !queued.key().endsWith(KEY);
+      } else if (event instanceof CacheEvent.InvalidationOverflow overflow
+          && overflow.key().endsWith(KEY)) {
+        droppedMillis = server().clockMillis();
+        requeued = false;
+        replayedNanos = Long.MAX_VALUE;
+      } else if (event instanceof CacheEvent.Outdated outdated && outdated.key().endsWith(KEY)) {
+        requeued = true;
+      } else if (event instanceof CacheEvent.InvalidationReplayed replayed
+          && replayed.key().endsWith(KEY)
+          && requeued) {
+        replayedNanos = Math.min(replayedNanos, clockwork.now());
       } else if (event instanceof CacheEvent.OutageServed) {
         unprovenNanos = clockwork.now();
       } else if (event instanceof CacheEvent.StoreFailed failed
@@ -753,6 +790,7 @@ final class CacheWorld extends World {
     Call call = new Call(process, "lookup");
     draws.use("Cache.lookupAsync");
     boolean stepped = plan.has(Kind.SERVER_STEP);
+    long loadStartMillis = loadStartMillis();
     cache
         .lookupAsync(KEY)
         .whenComplete(
@@ -770,6 +808,7 @@ final class CacheWorld extends World {
                     && !settings.twoSchemas
                     && call.enabled
                     && !frozen
+                    && !process.distrusts(loadStartMillis, call.beganNanos)
                     && book != null
                     && book.freshSinceNanos() <= call.beganNanos
                     && book.isFreshFor(1_000)) {
@@ -781,6 +820,15 @@ final class CacheWorld extends World {
                 call.checkValue(found.state() == Lookup.State.ABSENT ? null : found.value());
               }
             });
+  }
+
+  /** When the load of the stored value began, by its header; 0 if it has none. */
+  private long loadStartMillis() {
+    KeyState state = server().state(valueKey);
+    String text = state == null ? null : state.string();
+    return text == null || FillRules.Header.of(state) == null
+        ? 0
+        : Long.parseLong(text.substring(32, 48));
   }
 
   private void put(Member process, CallOptions<String, String> drawn) {
