@@ -24,7 +24,7 @@ public final class DroppedKeys {
   private static final int MAX_REQUEUED = 100_000;
 
   /** The store's clock may run slower than ours by one part in this many. */
-  private static final int DRIFT = 1_000;
+  private static final int DRIFT = 100;
 
   /** Times are in nanoseconds since {@code originNanos}; 0 means never. */
   private record Table(

@@ -541,6 +541,20 @@ final class ReplayTest {
   }
 
   @Test
+  void overflowWithoutTags_serverClockRunsAlmostOnePercentSlow_oldValueStaysAMiss() {
+    start(builder -> builder.maxQueuedInvalidations(1).returnWhenQueued(true));
+    down();
+    a.invalidate("first");
+    fails(Change.INVALIDATE.apply(a));
+    up();
+    fleet.advance(ofSeconds(2_000));
+    fleet.redis.stepClock(ofSeconds(-18));
+    a.invalidate("read the clock");
+
+    assertThat(a.lookup("k").value()).isNull();
+  }
+
+  @Test
   void overflowOfAdoptedValues_invalidatesEachKeyOnce() {
     fleet.storeWrapper = store -> AdoptedForm.over((env, options) -> store).open(fleet.env, null);
     Cache<String, byte[]> cache =
