@@ -385,6 +385,8 @@ final class Hedging<K, V> {
     FillLease lost = held;
     if (lost != null) {
       callers.all().forEach(call -> call.awaits(lost.epoch, lost.seq, hedges > 0));
+    } else {
+      callers.all().forEach(call -> call.awaitedLoads++);
     }
     replaces = true;
     overdue = false;

@@ -13,7 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.Cache;
 import dev.paddock.CacheEvent;
 import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.client.AppKey;
 import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
@@ -358,6 +360,32 @@ final class WaitingRuleTest {
     fleet.advance(ofSeconds(1));
 
     assertOwnOutcomes(List.of(waiter), ofMillis(100 + 20 + 100));
+  }
+
+  @Test
+  void sharedLoadWithoutTheLease_countsAsLost_ifItsCallerLeaves() {
+    start(3);
+    AdoptedNode waiting = nodes.get(2);
+    Grant holder = nodes.get(0).grant("k");
+    Claim earlier = waiting.claim("k");
+    holder = evictAndReplace(holder, nodes.get(1));
+    holder = evictAndReplace(holder, nodes.get(0));
+    Grant beside = waiting.granted(earlier);
+    Claim later = waiting.claim("k");
+
+    waiting.await(beside.giveUp());
+    evictAndReplace(holder, nodes.get(1));
+
+    assertThat(later.answer().getNow(null)).isInstanceOf(Grant.class);
+  }
+
+  private Grant evictAndReplace(Grant holder, AdoptedNode next) {
+    fleet.advance(ofMillis(10));
+    fleet.redis.command("DEL", AdoptedForm.leaseKey(bytes("k")));
+    Grant grant = next.grant("k");
+    next.await(holder.giveUp());
+    fleet.advance(ofMillis(10));
+    return grant;
   }
 
   @Test
