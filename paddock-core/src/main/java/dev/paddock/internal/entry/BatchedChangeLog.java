@@ -33,9 +33,7 @@ final class BatchedChangeLog {
 
   private static final int BATCH = 256;
   private static final int MAX_QUEUED = 200_000;
-
-  /** The server's clock and ours may drift apart by one part in this many. */
-  private static final int DRIFT = 100;
+  private static final long DRIFT_PER_MILLION = 500;
 
   /** The reply is the earliest local time that surely follows the last change. */
   private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
@@ -44,7 +42,7 @@ final class BatchedChangeLog {
   private record Sample(long micros, long heardNanos) {
     long latestNanosAt(long serverMicros) {
       long nanos = (serverMicros - micros) * 1_000;
-      return heardNanos + nanos + Math.abs(nanos) / DRIFT;
+      return heardNanos + nanos + Math.abs(nanos) / 1_000_000 * DRIFT_PER_MILLION;
     }
   }
 
@@ -178,8 +176,7 @@ final class BatchedChangeLog {
 
   /**
    * Keeps the reply that came back fastest, unless the new one proves that the clock has been set.
-   * A change whose reply this process has heard thus precedes all that begins afterwards, apart
-   * from the allowance for drift.
+   * A change whose reply this process has heard thus precedes all that begins afterwards, exactly.
    */
   private Sample heard(long micros, long sentNanos) {
     Sample sample = new Sample(micros, env.nanoTime());

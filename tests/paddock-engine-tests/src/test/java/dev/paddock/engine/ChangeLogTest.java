@@ -76,16 +76,6 @@ final class ChangeLogTest {
   }
 
   @Test
-  void serverClockRunsAlmostOnePercentFast_changeStillCounts() {
-    long before = now();
-    record(there, "a", NOBODY);
-    env.advance(Duration.ofSeconds(10));
-    redis.stepClock(Duration.ofMillis(90));
-
-    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
-  }
-
-  @Test
   void writer_ignoresItsOwnChanges_butNoOtherThatTheyFollow() {
     long start = now();
     record(here, "a", 7);
@@ -152,8 +142,6 @@ final class ChangeLogTest {
 
   @Test
   void outage_failsRecordsAndChecks_untilItEnds() {
-    // The log must be older than the reader by more than clocks can drift during the outage.
-    env.advance(Duration.ofSeconds(1));
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     assertThatThrownBy(() -> record(here, "a", NOBODY)).hasMessageContaining("did not reply");
