@@ -14,6 +14,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -105,6 +106,31 @@ final class SimulationTest {
   @Test
   void traffic_transactionThatStopsWaitingForACommit_isNoHedge() {
     run(List.of(Worlds.TRAFFIC), 333_099_880_364L, 1, 100_000);
+  }
+
+  @Tag("full")
+  @Tag("any-jdk")
+  @ParameterizedTest(name = "{0}, seed {1}: {2}")
+  @CsvSource({
+    "TRAFFIC, 175145818199, an evicted load waits for its commit",
+    "TRAFFIC, 1073241830744, a load follows two interrupted ones",
+    "TRAFFIC, 722674064174, a newcomer has seen one lost load",
+    "TRAFFIC, 144224702208, the caller of a load without the lease leaves",
+    "TRAFFIC, 27420720239, another tenant signals between two failures",
+    "TRAFFIC, 207345705539, another tenant signals without loading",
+    "TRAFFIC, 363433296479, a load fails as it is hedged",
+    "TRAFFIC, 420575289524, an invalidated load commits between two failures",
+    "TRAFFIC, 1012501982219, a transaction stops waiting for commits under overload",
+    "TRAFFIC, 1067776223729, two commits are overdue under overload",
+    "TRAFFIC, 834393300839, a lease is granted as an evicted load ends",
+    "TRAFFIC, 107946275789, a signal from another process ends a bypass",
+    "REDLOCK, 646525956947, a hold is restored on a server that cannot vote",
+    "REDLOCK, 892218641237, one of two copies of a hold is lost",
+    "ADOPTED, 883178590927, the replay queue overflows",
+    "ADOPTED, 890442818482, a value is newer than an overflow",
+  })
+  void world_withARareSituation_keepsTheInvariants(Worlds kind, long seed) {
+    run(List.of(kind), seed, 1, 100_000);
   }
 
   @ParameterizedTest
