@@ -13,6 +13,7 @@ import dev.paddock.spi.ShortLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,7 +34,10 @@ final class BatchedChangeLog {
 
   private static final int BATCH = 256;
   private static final int MAX_QUEUED = 200_000;
-  private static final long DRIFT_PER_MILLION = 500;
+  private static final int MAX_OWN_CHANGES = 4_096;
+
+  /** The server's clock and ours may drift apart by one part in this many. */
+  private static final int DRIFT = 100;
 
   /** The reply is the earliest local time that surely follows the last change. */
   private record Call(ChangeLogRequest request, CompletableFuture<Long> reply) {}
@@ -42,7 +46,7 @@ final class BatchedChangeLog {
   private record Sample(long micros, long heardNanos) {
     long latestNanosAt(long serverMicros) {
       long nanos = (serverMicros - micros) * 1_000;
-      return heardNanos + nanos + Math.abs(nanos) / 1_000_000 * DRIFT_PER_MILLION;
+      return heardNanos + nanos + Math.abs(nanos) / DRIFT;
     }
   }
 
@@ -53,6 +57,13 @@ final class BatchedChangeLog {
   private final ArrayDeque<Call> queue = new ArrayDeque<>();
   private boolean sending;
   private volatile @Nullable Sample clock;
+
+  /**
+   * When this process heard of its latest changes, by their server time. These need no allowance
+   * for drift. Only the reply to the one command in flight uses the map.
+   */
+  private final TreeMap<Long, Long> ownChanges = new TreeMap<>();
+
   private final AtomicLong gaps = new AtomicLong();
   private volatile long reportedGaps;
   private final AtomicLong replies = new AtomicLong();
@@ -168,23 +179,34 @@ final class BatchedChangeLog {
 
   private void answer(List<Call> batch, List<Long> times, long sentNanos) {
     replies.incrementAndGet();
-    Sample known = heard(times.get(0), sentNanos);
+    Sample sample = new Sample(times.get(0), env.nanoTime());
+    Sample best = heard(sample, sentNanos);
+    if (batch.stream().anyMatch(call -> call.request.records())) {
+      ownChanges.putIfAbsent(sample.micros, sample.heardNanos);
+      if (ownChanges.size() > MAX_OWN_CHANGES) {
+        ownChanges.pollFirstEntry();
+      }
+    }
     for (int i = 0; i < batch.size(); i++) {
-      batch.get(i).reply.complete(known.latestNanosAt(times.get(i + 1)));
+      long changed = times.get(i + 1);
+      batch.get(i).reply.complete(ownChanges.getOrDefault(changed, best.latestNanosAt(changed)));
     }
   }
 
   /**
    * Keeps the reply that came back fastest, unless the new one proves that the clock has been set.
-   * A change whose reply this process has heard thus precedes all that begins afterwards, exactly.
    */
-  private Sample heard(long micros, long sentNanos) {
-    Sample sample = new Sample(micros, env.nanoTime());
+  private Sample heard(Sample sample, long sentNanos) {
     Sample known = clock;
     if (known != null) {
-      long nanos = known.latestNanosAt(micros);
+      long nanos = known.latestNanosAt(sample.micros);
       // A reading of the server's clock is up to a microsecond behind.
-      sample = nanos + 1_000 - sentNanos >= 0 && nanos - sample.heardNanos < 0 ? known : sample;
+      if (nanos + 1_000 - sentNanos < 0) {
+        // After a step back, the log gives a new change the time of the one before it.
+        ownChanges.clear();
+      } else if (nanos - sample.heardNanos < 0) {
+        return known;
+      }
     }
     clock = sample;
     return sample;

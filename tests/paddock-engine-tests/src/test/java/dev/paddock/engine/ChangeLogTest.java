@@ -76,6 +76,38 @@ final class ChangeLogTest {
   }
 
   @Test
+  void serverClockRunsAlmostOnePercentFast_changeStillCounts() {
+    long before = now();
+    record(there, "a", NOBODY);
+    env.advance(Duration.ofSeconds(10));
+    redis.stepClock(Duration.ofMillis(90));
+
+    assertThat(isUnchanged("a", before, NOBODY)).isFalse();
+  }
+
+  @Test
+  void changeRecordedByThisProcess_precedesAReaderThatBeginsRightAfterIt_howeverLongItRuns() {
+    record(here, "a", NOBODY);
+    env.advance(Duration.ofNanos(1_000));
+    long since = env.nanoTime();
+    env.advance(Duration.ofSeconds(10));
+    record(here, "b", NOBODY);
+
+    assertThat(isUnchanged("a", since, NOBODY)).isTrue();
+  }
+
+  @Test
+  void serverClockSetBack_changeWithTheTimeOfAnOwnChangeStillCounts() {
+    record(here, "a", NOBODY);
+    long since = now();
+    redis.stepClock(Duration.ofSeconds(-1));
+    record(there, "a", NOBODY);
+    env.advance(Duration.ofSeconds(2));
+
+    assertThat(isUnchanged("a", since, NOBODY)).isFalse();
+  }
+
+  @Test
   void writer_ignoresItsOwnChanges_butNoOtherThatTheyFollow() {
     long start = now();
     record(here, "a", 7);
@@ -142,6 +174,8 @@ final class ChangeLogTest {
 
   @Test
   void outage_failsRecordsAndChecks_untilItEnds() {
+    // The log must be older than the reader by more than clocks can drift during the outage.
+    env.advance(Duration.ofSeconds(1));
     long before = now();
     redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     assertThatThrownBy(() -> record(here, "a", NOBODY)).hasMessageContaining("did not reply");

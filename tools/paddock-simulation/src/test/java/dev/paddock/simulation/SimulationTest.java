@@ -128,6 +128,7 @@ final class SimulationTest {
     "REDLOCK, 892218641237, one of two copies of a hold is lost",
     "ADOPTED, 883178590927, the replay queue overflows",
     "ADOPTED, 890442818482, a value is newer than an overflow",
+    "CHANGES, 260624264217, clocks drift apart while a snapshot ages",
   })
   void world_withARareSituation_keepsTheInvariants(Worlds kind, long seed) {
     run(List.of(kind), seed, 1, 100_000);
