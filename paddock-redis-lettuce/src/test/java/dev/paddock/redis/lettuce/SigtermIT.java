@@ -13,6 +13,8 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.io.BufferedReader;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -27,8 +29,7 @@ final class SigtermIT {
     private Holder() {}
 
     public static void main(String[] args) {
-      Paddock paddock = Paddock.connect(args[0]);
-      cache(paddock)
+      cache(connect(args[0]))
           .get(
               "k",
               key -> {
@@ -38,6 +39,15 @@ final class SigtermIT {
                 return "never";
               });
     }
+  }
+
+  /** A JVM that has just started on a busy machine can need more than the default timeouts. */
+  private static Paddock connect(String uri) {
+    return Paddock.newBuilder()
+        .store(uri)
+        .connectTimeout(Duration.ofMinutes(1))
+        .commandTimeout(Duration.ofMinutes(1))
+        .build();
   }
 
   private static Cache<String, String> cache(Paddock paddock) {
@@ -56,19 +66,20 @@ final class SigtermIT {
       Process holder =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                  "-XX:TieredStopAtLevel=1",
                   "-cp",
                   System.getProperty("java.class.path"),
                   Holder.class.getName(),
                   redis.uri())
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .redirectErrorStream(true)
               .start();
       try (BufferedReader said = holder.inputReader();
-          Paddock paddock = Paddock.connect(redis.uri())) {
-        String line = said.readLine();
-        while (line != null && !line.equals("loading")) {
-          line = said.readLine();
+          Paddock paddock = connect(redis.uri())) {
+        List<String> lines = new ArrayList<>();
+        for (String line; !lines.contains("loading") && (line = said.readLine()) != null; ) {
+          lines.add(line);
         }
-        assertThat(line).isEqualTo("loading");
+        assertThat(lines).contains("loading");
         holder.destroy();
         assertThat(holder.waitFor(60, TimeUnit.SECONDS)).as("it ends").isTrue();
         // The lease had minutes to go, and this call waits for two at most.
