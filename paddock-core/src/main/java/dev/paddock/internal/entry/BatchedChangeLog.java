@@ -181,7 +181,9 @@ final class BatchedChangeLog {
     replies.incrementAndGet();
     Sample sample = new Sample(times.get(0), env.nanoTime());
     Sample best = heard(sample, sentNanos);
-    if (batch.stream().anyMatch(call -> call.request.records())) {
+    // A query that creates the log changes every subject.
+    if (times.lastIndexOf(sample.micros) > 0
+        || batch.stream().anyMatch(call -> call.request.records())) {
       ownChanges.putIfAbsent(sample.micros, sample.heardNanos);
       if (ownChanges.size() > MAX_OWN_CHANGES) {
         ownChanges.pollFirstEntry();

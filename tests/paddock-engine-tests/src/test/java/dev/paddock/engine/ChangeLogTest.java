@@ -97,6 +97,17 @@ final class ChangeLogTest {
   }
 
   @Test
+  void logCreatedByThisProcess_precedesAReaderThatBeginsRightAfterIt_howeverLongItRuns() {
+    redis.command("DEL", "pdk:outbox:changes");
+    assertThat(isUnchanged("a", now(), NOBODY)).isFalse();
+    env.advance(Duration.ofNanos(1_000));
+    long since = env.nanoTime();
+    env.advance(Duration.ofSeconds(10));
+
+    assertThat(isUnchanged("a", since, NOBODY)).isTrue();
+  }
+
+  @Test
   void serverClockSetBack_changeWithTheTimeOfAnOwnChangeStillCounts() {
     record(here, "a", NOBODY);
     long since = now();
