@@ -4,9 +4,11 @@
  */
 package dev.paddock.redis.lettuce;
 
+import dev.paddock.redis.internal.OpenFailures;
 import dev.paddock.spi.Environment;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.api.StatefulConnection;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -17,6 +19,21 @@ import org.jspecify.annotations.Nullable;
 /** Opens and closes connections of a client. */
 final class Connecting {
   private Connecting() {}
+
+  /**
+   * Tries once more if the connection closes during the handshake. Lettuce sometimes reports a
+   * refused password that way.
+   */
+  static <T> T withRetry(Callable<T> attempt) throws Exception {
+    try {
+      return attempt.call();
+    } catch (Exception e) {
+      if (!OpenFailures.isClosedEarly(e)) {
+        throw e;
+      }
+      return attempt.call();
+    }
+  }
 
   /**
    * Connects on the executor: a client may resolve host names on the thread that asks it to.

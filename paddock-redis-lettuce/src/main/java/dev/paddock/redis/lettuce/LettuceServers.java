@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Connects to the individual servers behind a URI, for diagnostic tools. URIs and error messages
@@ -104,13 +105,10 @@ public final class LettuceServers implements AutoCloseable {
    */
   public StatefulRedisConnection<byte[], byte[]> connect(RedisURI uri) {
     RedisURI target = RedisUris.copy(uri, RedisUris.step(uri, timeout));
-    CompletableFuture<StatefulRedisConnection<byte[], byte[]>> connecting;
-    try {
-      connecting = client.connectAsync(ByteArrayCodec.INSTANCE, target).toCompletableFuture();
-    } catch (RuntimeException e) {
-      throw explained(target, e);
-    }
-    StatefulRedisConnection<byte[], byte[]> connection = await(target, connecting);
+    StatefulRedisConnection<byte[], byte[]> connection =
+        await(
+            target,
+            () -> client.connectAsync(ByteArrayCodec.INSTANCE, target).toCompletableFuture());
     connection.setTimeout(timeout);
     return connection;
   }
@@ -125,20 +123,15 @@ public final class LettuceServers implements AutoCloseable {
    */
   public StatefulRedisSentinelConnection<byte[], byte[]> connectSentinel(RedisURI uri) {
     RedisURI target = RedisUris.copy(uri, timeout);
-    CompletableFuture<StatefulRedisSentinelConnection<byte[], byte[]>> connecting;
-    try {
-      connecting = client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target);
-    } catch (RuntimeException e) {
-      throw explained(target, e);
-    }
-    StatefulRedisSentinelConnection<byte[], byte[]> connection = await(target, connecting);
+    StatefulRedisSentinelConnection<byte[], byte[]> connection =
+        await(target, () -> client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target));
     connection.setTimeout(timeout);
     return connection;
   }
 
-  private <C> C await(RedisURI target, CompletableFuture<C> connecting) {
+  private <C> C await(RedisURI target, Supplier<CompletableFuture<C>> connect) {
     try {
-      return connecting.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return Connecting.withRetry(() -> connect.get().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new PaddockInterruptedException(

@@ -118,18 +118,21 @@ final class LettuceStoreFactory implements StoreFactory {
     }
     LettuceTransport transport;
     try {
-      ConnectionFuture<StatefulRedisConnection<byte[], byte[]>> connecting =
-          client.connectAsync(ByteArrayCodec.INSTANCE, target);
       transport =
-          new LettuceTransport(
-              client,
-              owned,
-              target,
-              secrets,
-              connected(connecting, environment, deadline),
-              connecting.getRemoteAddress(),
-              environment,
-              options);
+          Connecting.withRetry(
+              () -> {
+                ConnectionFuture<StatefulRedisConnection<byte[], byte[]>> connecting =
+                    client.connectAsync(ByteArrayCodec.INSTANCE, target);
+                return new LettuceTransport(
+                    client,
+                    owned,
+                    target,
+                    secrets,
+                    connected(connecting, environment, deadline),
+                    connecting.getRemoteAddress(),
+                    environment,
+                    options);
+              });
     } catch (Exception e) {
       if (owned != null) {
         owned.shutdown();

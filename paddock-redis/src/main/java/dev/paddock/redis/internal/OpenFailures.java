@@ -129,11 +129,17 @@ public final class OpenFailures {
           + " port, and that no firewall is in between";
     }
     Throwable root = chain.get(chain.size() - 1);
-    String summary = secrets.summary(root);
-    return summary.contains("closed prematurely") || summary.contains("Unexpected end of stream")
+    return isClosedEarly(root)
         ? "it closed the connection before it answered: check that it is Redis, and whether its"
             + " port speaks TLS (then the URI must begin with rediss://)"
-        : summary;
+        : secrets.summary(root);
+  }
+
+  /** Returns whether the connection closed before the client had a reply. */
+  public static boolean isClosedEarly(Throwable failed) {
+    return Causes.of(failed).stream()
+        .anyMatch(
+            each -> says(each, "closed prematurely") || says(each, "Unexpected end of stream"));
   }
 
   /** Says why one more connection of an open store could not be made. */
