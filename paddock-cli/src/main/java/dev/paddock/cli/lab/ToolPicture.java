@@ -63,7 +63,7 @@ final class ToolPicture {
   }
 
   private static String run(String command, String uri) throws IOException, InterruptedException {
-    ProcessBuilder builder = Subcommands.builder(command.split(" ", -1));
+    ProcessBuilder builder = Subcommands.builder((command + " --timeout 1m").split(" ", -1));
     builder.environment().keySet().removeAll(List.of("NO_COLOR", "PADDOCK_REDIS_PASSWORD"));
     builder.environment().put("CLICOLOR_FORCE", "1");
     builder.environment().put("PADDOCK_REDIS_URI", uri);
