@@ -6,6 +6,7 @@ package dev.paddock.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.time.Duration;
 import java.util.Arrays;
@@ -23,10 +24,12 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 /** One running instance of an application that has a {@link Library}. */
 final class Instance implements AutoCloseable {
@@ -92,6 +95,12 @@ final class Instance implements AutoCloseable {
 
   Cache cache(String name) {
     return context.getBean(CacheManager.class).getCache(name);
+  }
+
+  static void assumeBackgroundPuts() {
+    assumeTrue(
+        ClassUtils.hasAtLeastOneMethodWithName(RedisCacheWriter.class, "evict"),
+        "Spring Data Redis 3 waits for its puts");
   }
 
   static void eventually(Callable<Boolean> condition) {

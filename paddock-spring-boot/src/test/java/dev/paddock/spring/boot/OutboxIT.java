@@ -8,7 +8,6 @@ import static dev.paddock.spring.boot.Instance.eventually;
 import static dev.paddock.spring.boot.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.HotKeys;
 import dev.paddock.internal.claim.KeyRange;
@@ -50,7 +49,6 @@ import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.data.redis.cache.RedisCacheManager;
-import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -61,7 +59,6 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.ClassUtils;
 
 /** The outbox behind unchanged cache annotations, on H2. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -356,9 +353,7 @@ final class OutboxIT {
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "aware"})
   void frozenRedis_backgroundPutsHoldNoConnection_andKeepTheirOrder(String mode) throws Exception {
-    assumeTrue(
-        ClassUtils.hasAtLeastOneMethodWithName(RedisCacheWriter.class, "evict"),
-        "Spring Data Redis 3 waits for its puts");
+    Instance.assumeBackgroundPuts();
     Instance app =
         start(mode, true, "paddock.outbox.poll-interval=1m", "paddock.command-timeout=1m");
     Editor editor = app.context.getBean(Editor.class);

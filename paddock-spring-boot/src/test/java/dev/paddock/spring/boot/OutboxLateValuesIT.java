@@ -8,7 +8,6 @@ import static dev.paddock.spring.boot.Instance.eventually;
 import static dev.paddock.spring.boot.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.jdbc.Outbox;
@@ -37,7 +36,6 @@ import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.cache.RedisCacheManager;
-import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.TransactionSystemException;
@@ -47,7 +45,6 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.ClassUtils;
 
 /** With the outbox, a value that was read before a commit is not cached after it. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -373,9 +370,7 @@ final class OutboxLateValuesIT {
   @ParameterizedTest
   @ValueSource(strings = {"off", "observe"})
   void unprotectedLoadThatIsStoredAfterItsRollback_isEvicted(String mode) throws Exception {
-    assumeTrue(
-        ClassUtils.hasAtLeastOneMethodWithName(RedisCacheWriter.class, "evict"),
-        "Spring Data Redis 3 waits for its puts");
+    Instance.assumeBackgroundPuts();
     try (ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
       Instance app =
           start(
