@@ -94,6 +94,7 @@ final class SchedulesIT {
     "2, LOST_REPLY, a put after one that got no reply",
     "13, OUTBOX, connection factories are rebuilt",
     "6, OUTBOX+CUSTOM_WRITER, two instances on Jedis",
+    "2325164908760609218, OUTBOX+CUSTOM_WRITER, puts while Redis stalls",
   })
   void schedule_furtherFixedSeed_isNoWorseWithPaddock(long seed, String setup) {
     new Comparison(seed, Setup.parse(setup), false, null).verify();

@@ -128,17 +128,20 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
   }
 
   private static void sendChecked(AdoptedPut put, ValueCheck check) throws Throwable {
-    if (check.beforePut().join()) {
-      try {
+    CompletableFuture<Boolean> due = check.beforePut();
+    try {
+      if (!put.isFill() && !put.writes().writer().isDirect()) {
+        put.sendOrEvict(due);
+      } else if (due.join()) {
         put.send();
-      } finally {
+      } else if (!put.isFill()) {
+        // Readers in this process wait for it, and the caller may have waited out a timeout.
+        undo(put);
+      }
+    } finally {
+      if (due.getNow(false)) {
         check.afterPut(() -> undo(put));
       }
-    } else if (!put.isFill() && put.writes().writer().isDirect()) {
-      // Readers in this process wait for it, and the caller may have waited for a timeout already.
-      undo(put);
-    } else if (!put.isFill()) {
-      put.writes().removeHere(put.key());
     }
   }
 

@@ -10,6 +10,7 @@ import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,24 @@ public record AdoptedPut(
     } else {
       writes.run(change(value), own);
     }
+  }
+
+  /**
+   * Sends the put if it is due, and otherwise evicts its key on this thread, on which a custom
+   * writer may depend. It waits for that answer after the revocation, so that in an outage the two
+   * share one timeout.
+   */
+  @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
+  public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
+    writes.run(
+        change(value),
+        () -> {
+          if (due.join()) {
+            return own.send();
+          }
+          writes.writer().uncounted().remove(writes.cache().name(), key);
+          return null;
+        });
   }
 
   /** Adds a put that is sent by {@link #store} to the application's statistics. */

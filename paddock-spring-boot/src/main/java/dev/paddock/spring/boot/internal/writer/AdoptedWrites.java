@@ -185,17 +185,6 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         .<RuntimeException>run(change(range, null, deleter()), Supplier::get, null, false);
   }
 
-  /** Evicts through a custom writer, which may depend on the calling thread. */
-  @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
-  public void removeHere(byte[] key) throws Throwable {
-    run(
-        change(KeyRange.key(key), null, deleter()),
-        () -> {
-          writer.uncounted().remove(cache.name(), key);
-          return null;
-        });
-  }
-
   /** Evicts without waiting, and spares no load of the calling thread. */
   public void evictInBackground(byte[] key) {
     cache.writes().evict(new Change(inEngine(KeyRange.key(key)), null, deleter(), List.of()));
