@@ -122,7 +122,7 @@ final class ClusterStoreFactory implements StoreFactory {
               server(),
               database,
               secrets,
-              connect(client, environment, deadline),
+              Connecting.withRetry(() -> connect(client, environment, deadline)),
               environment,
               options);
     } catch (Exception e) {

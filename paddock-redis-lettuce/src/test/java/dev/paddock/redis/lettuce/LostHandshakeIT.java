@@ -8,44 +8,55 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.Paddock;
+import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.ManagedEndpoint;
 import io.lettuce.core.RedisURI;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A connection that closes before the client has seen the reply to its handshake. */
 final class LostHandshakeIT {
+  enum Client {
+    STORE,
+    CLUSTER,
+    TOOL
+  }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void closedConnection_isTriedOnceMore(boolean asTool) throws IOException {
+  @EnumSource
+  void closedConnection_isTriedOnceMore(Client client) throws IOException {
     try (RedisServerProcess redis = RedisServerProcess.start("--requirepass", "right");
         ManagedEndpoint proxy = new ManagedEndpoint(redis.port())) {
       AtomicInteger hangUps = new AtomicInteger(1);
       proxy.commands = words -> hangUps.getAndDecrement() > 0 ? ManagedEndpoint.HANG_UP : words;
       String uri = "redis://:wrong@127.0.0.1:" + proxy.port();
 
-      assertThatThrownBy(() -> connect(uri, asTool))
+      assertThatThrownBy(() -> connect(uri, client))
           .hasMessageContaining("it refuses the user or the password");
 
       hangUps.set(3);
-      assertThatThrownBy(() -> connect(uri, asTool))
+      assertThatThrownBy(() -> connect(uri, client))
           .hasMessageContaining("it closed the connection before it answered");
       assertThat(hangUps).hasValue(1);
     }
   }
 
-  private static void connect(String uri, boolean asTool) {
-    if (asTool) {
+  private static void connect(String uri, Client client) {
+    if (client == Client.TOOL) {
       try (LettuceServers servers = LettuceServers.create(Duration.ofMinutes(1))) {
         servers.connect(RedisURI.create(uri)).close();
       }
     } else {
-      Paddock.newBuilder().store(uri).connectTimeout(Duration.ofMinutes(1)).build().close();
+      StoreFactory store =
+          client == Client.CLUSTER
+              ? LettuceRedis.connect(List.of(RedisURI.create(uri)))
+              : LettuceRedis.connect(uri);
+      Paddock.newBuilder().store(store).connectTimeout(Duration.ofMinutes(1)).build().close();
     }
   }
 }
