@@ -46,6 +46,7 @@ import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cache.support.NoOpCache;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -598,6 +599,44 @@ final class CoordinationIT {
           new Instance(own.port(), manager(any -> inMap(values)), properties)) {
         assertWorksAsWithoutPaddock(instance);
       }
+    }
+  }
+
+  @Test
+  void syncCall_afterAnotherCachesTimeout_makesNoExtraRead() {
+    AtomicInteger reads = new AtomicInteger();
+    CacheManager timingOut =
+        new HomeMade.Manager(
+            name ->
+                new HomeMade.InMap(name, values) {
+                  @Override
+                  protected Object lookup(Object key) {
+                    reads.incrementAndGet();
+                    throw new QueryTimeoutException("no reply");
+                  }
+                });
+    try (RedisServerProcess own = RedisServerProcess.start();
+        Instance instance =
+            new Instance(
+                own.port(),
+                manager(any -> timingOut).andThen(context -> context.register(Authors.class)),
+                COORDINATE)) {
+      own.pause();
+      assertThatThrownBy(() -> instance.library.sync(id, () -> "Tides")).hasMessage("no reply");
+      reads.set(0);
+
+      assertThatThrownBy(() -> instance.context.getBean(Authors.class).find(id))
+          .hasMessage("no reply");
+
+      own.resume();
+      assertThat(reads).hasValue(1);
+    }
+  }
+
+  static class Authors {
+    @Cacheable(cacheNames = "authors", sync = true)
+    public String find(String id) {
+      return "anonymous";
     }
   }
 

@@ -15,6 +15,7 @@ import dev.paddock.internal.client.Placement;
 import dev.paddock.spring.boot.internal.CommitRevocations;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.Workers;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
@@ -26,6 +27,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** One call's access to a cache that {@link ForeignCaches} coordinates. */
@@ -82,9 +84,9 @@ public final class ForeignCache implements CommitRevocations.Target {
     return transactionAware && TransactionSynchronizationManager.isSynchronizationActive();
   }
 
-  /** Whether a read has failed lately, so that an extra one could cost a timeout. */
+  /** Whether an extra read could cost a timeout. A load limit needs that read even so. */
   public boolean isFailing() {
-    return habits().isFailing();
+    return habits().isFailing() || (!shared.revoker().isReachable() && limited() == null);
   }
 
   /** Whether changes of this cache say nothing about the value that a method is loading. */
@@ -110,6 +112,9 @@ public final class ForeignCache implements CommitRevocations.Target {
       return ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(() -> cache.get(key));
     } catch (RuntimeException e) {
       habits().onFailedRead();
+      if (e instanceof DataAccessException && FactoryRoute.isOutage(e)) {
+        suspectOutage();
+      }
       throw e;
     }
   }
