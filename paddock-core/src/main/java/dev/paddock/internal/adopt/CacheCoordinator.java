@@ -155,6 +155,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void setBypass(@Nullable Bypass next) {
+    if (next == null || next.observation() == null) {
+      observation.pause();
+    }
     bypass = next;
   }
 

@@ -53,8 +53,8 @@ public final class Observation {
   private final AtomicLong second;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
-  /** Whether the last read has failed, so that a check could cost its caller a timeout. */
-  private volatile boolean failing;
+  /** Whether the last read has failed or was not seen, so that a check could cost a timeout. */
+  private volatile boolean failing = true;
 
   public Observation(LongSupplier clock) {
     this.clock = clock;
@@ -83,6 +83,11 @@ public final class Observation {
 
   public void onFailedRead() {
     misses.increment();
+    failing = true;
+  }
+
+  /** Notes that reads go unobserved from now on. Checks resume once a read has been answered. */
+  public void pause() {
     failing = true;
   }
 

@@ -175,6 +175,24 @@ final class ProtectionSwitchIT {
     assertThat(counts(app, "books").avoidableLoads()).isEqualTo(1);
   }
 
+  /** That load's read may have timed out, and a check would then cost another timeout. */
+  @Test
+  void observe_thatBeginsDuringALoad_doesNotCheckIt() {
+    Instance app = start(OBSERVING, "spring.data.redis.client-type=jedis");
+    app.library.find("observed", () -> "Tides");
+    switchOf(app).set("books", OFF);
+    redis.console().command("CONFIG", "RESETSTAT");
+
+    app.library.find(
+        "unobserved",
+        () -> {
+          switchOf(app).set("books", OBSERVE);
+          return "Tides";
+        });
+
+    assertThat(redis.console().text("INFO", "commandstats")).contains("cmdstat_get:calls=1,");
+  }
+
   @Test
   void observe_withALockingWriter_countsWithoutWaitingForItsOwnLock() {
     Instance app =
