@@ -35,6 +35,9 @@ final class Call {
   volatile long loadEnd = NEVER;
   volatile Duration took = Duration.ZERO;
 
+  /** The {@link System#nanoTime} at its end. */
+  volatile long endNanos;
+
   /** The version of the row that this call wrote, or that its load found. */
   volatile long version;
 

@@ -85,7 +85,8 @@ final class Caller {
       call.thrown = e instanceof ExecutionException ? e.getCause() : e;
       outcome = "throws " + call.thrown;
     }
-    call.took = Duration.ofNanos(System.nanoTime() - startNanos);
+    call.endNanos = System.nanoTime();
+    call.took = Duration.ofNanos(call.endNanos - startNanos);
     call.end = history.log(call.name + " " + outcome + " after " + call.took.toMillis() + " ms");
   }
 

@@ -17,6 +17,7 @@ final class NothingLeft implements Invariant {
   private static final Duration MAX_GRACE = Duration.ofMinutes(50);
 
   private static final Duration CHANGE_LOG_TTL = Duration.ofHours(1);
+  private static final Duration COMMIT_WAIT = Duration.ofSeconds(2);
 
   @Override
   public Stream<String> violations(History history) {
@@ -37,7 +38,9 @@ final class NothingLeft implements Invariant {
     return left.name().startsWith("pdk:outbox:") ? CHANGE_LOG_TTL : MAX_GRACE;
   }
 
-  /** A record may remain after waiters, a backoff, a write in a transaction or a fault. */
+  /**
+   * A record may remain after waiters, a backoff, a late fill, a write in a transaction or a fault.
+   */
   private static boolean isNeedless(History history, LeaseRecord left) {
     List<Call> reads =
         history.calls.stream()
@@ -52,8 +55,17 @@ final class NothingLeft implements Invariant {
     boolean backsOff =
         history.application.limit() == Limit.COOL_DOWN && (read.step.fails() || read.cancelled);
     return !backsOff
+        && !fillsLate(history, read)
         && history
             .touchingInAnyTenant(read.action)
             .noneMatch(call -> call.action.isWrite() && call.inTransaction());
+  }
+
+  /** A load whose put waits long for its commit releases its lease, and keeps the record. */
+  private static boolean fillsLate(History history, Call read) {
+    Call commit = read.commit;
+    return commit != null
+        && new Ordering(history).deferred(read)
+        && read.took.plusNanos(commit.endNanos - read.endNanos).compareTo(COMMIT_WAIT) >= 0;
   }
 }

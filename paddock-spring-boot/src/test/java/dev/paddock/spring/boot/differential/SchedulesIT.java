@@ -96,6 +96,7 @@ final class SchedulesIT {
     "6, OUTBOX+CUSTOM_WRITER, two instances on Jedis",
     "2325164908760609218, OUTBOX+CUSTOM_WRITER, puts while Redis stalls",
     "8269166655291511123, COORDINATED+ADVISED_FACTORY, a clear and a sync read while Redis stalls",
+    "7489468824230547426, OUTBOX+CUSTOM_WRITER, a deferred fill whose commit comes late",
   })
   void schedule_furtherFixedSeed_isNoWorseWithPaddock(long seed, String setup) {
     new Comparison(seed, Setup.parse(setup), false, null).verify();
