@@ -9,6 +9,7 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.spring.boot.differential.Action.Kind;
 import dev.paddock.spring.boot.differential.Application.Limit;
+import dev.paddock.spring.boot.differential.Application.Shape;
 import dev.paddock.spring.boot.differential.Setup.Feature;
 import java.util.stream.Stream;
 import org.springframework.dao.DataAccessException;
@@ -65,8 +66,10 @@ final class NoNewException implements Invariant {
   private static boolean mayMeetRedisError(History history, Call call) {
     Application application = history.application;
     // Writes after a commit bypass the error handler, and so does an unprotected cache-aside's get.
+    // If a sync method fails after a swallowed error, Spring throws that error in its place.
     boolean unhandled =
         call.is(Kind.COMMIT)
+            || (application.shape() == Shape.SYNC && call.loaded() && call.step.fails())
             || (application.setup().has(Feature.CACHE_ASIDE)
                 && call.is(Kind.READ)
                 && !history.modes.wasOnFor(call));
