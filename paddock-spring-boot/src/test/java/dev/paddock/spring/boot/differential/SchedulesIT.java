@@ -96,6 +96,7 @@ final class SchedulesIT {
     "6, OUTBOX+CUSTOM_WRITER, two instances on Jedis",
     "2325164908760609218, OUTBOX+CUSTOM_WRITER, puts while Redis stalls",
     "8269166655291511123, COORDINATED+ADVISED_FACTORY, a clear and a sync read while Redis stalls",
+    "346039687090890334, COORDINATED+SWITCH, observed reads stall and their errors are swallowed",
     "7489468824230547426, OUTBOX+CUSTOM_WRITER, a deferred fill whose commit comes late",
   })
   void schedule_furtherFixedSeed_isNoWorseWithPaddock(long seed, String setup) {

@@ -176,10 +176,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       if (async || ResultKind.of(method) != ResultKind.BLOCKING) {
         return lookup.get();
       }
-      Bypass bypass = foreign.bypass();
-      if (bypass != null) {
-        return observed.lookUp(bypass, lookup);
-      }
       @SuppressWarnings("unchecked") // A blocking lookup returns a ValueWrapper.
       T hit = (T) lookUp(foreign, cache, key);
       return hit;
@@ -241,8 +237,13 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
 
   /** After a failed read, no other caller's value could be read either, so nobody waits. */
   private Cache.@Nullable ValueWrapper lookUp(ForeignCache foreign, Cache cache, Object key) {
+    Bypass bypass = foreign.bypass();
     ProtectedEntry entry;
     try {
+      if (bypass != null) {
+        // Inside the error handler, so that a swallowed failure does not count as an answer.
+        return observed.<Cache.ValueWrapper>lookUp(bypass, () -> cache.get(key));
+      }
       Cache.ValueWrapper hit = foreign.read(key);
       if (hit != null) {
         return hit;
@@ -250,7 +251,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       entry = foreign.entry(key, false);
     } catch (RuntimeException e) {
       interceptor.getErrorHandler().handleCacheGetError(e, cache, key);
-      entry = foreign.limited();
+      entry = bypass == null ? foreign.limited() : null;
     }
     if (entry != null) {
       targets.add(new MethodLoad.Target(requireNonNull(current), cache, key, entry));
