@@ -291,7 +291,7 @@ final class ReplayIT {
   @Test
   void asyncReadsInAnOutageAfterAFailedClear_neverBlockAnEventLoop() {
     hangAfterAFailedClear(
-        "1m",
+        "10m",
         books -> {
           int moreThanCanQueue = 10_100;
           var sent =
@@ -299,7 +299,7 @@ final class ReplayIT {
                       () -> IntStream.range(0, moreThanCanQueue).mapToObj(books::retrieve).toList())
                   .subscribeOn(Schedulers.parallel())
                   .toFuture();
-          eventually(sent::isDone);
+          // A read that blocked would outlast the test's timeout.
           assertThat(sent.join()).noneMatch(CompletableFuture::isDone);
         });
   }
