@@ -81,6 +81,18 @@ final class CoordinationIT {
     return new HomeMade.Manager(name -> new HomeMade.InMap(name, values));
   }
 
+  private CacheManager onEachRead(Runnable action) {
+    return new HomeMade.Manager(
+        name ->
+            new HomeMade.InMap(name, values) {
+              @Override
+              protected Object lookup(Object key) {
+                action.run();
+                return super.lookup(key);
+              }
+            });
+  }
+
   private Instance start(Consumer<AnnotationConfigApplicationContext> beans, String... properties) {
     Instance instance = new Instance(redis.port(), beans, properties);
     instances.add(instance);
@@ -347,16 +359,7 @@ final class CoordinationIT {
   @Test
   void miss_thatWaitsForNobody_readsTheCacheOnce() {
     AtomicInteger reads = new AtomicInteger();
-    CacheManager counting =
-        new HomeMade.Manager(
-            name ->
-                new HomeMade.InMap(name, values) {
-                  @Override
-                  protected Object lookup(Object key) {
-                    reads.incrementAndGet();
-                    return super.lookup(key);
-                  }
-                });
+    CacheManager counting = onEachRead(reads::incrementAndGet);
     Library library = start(manager(factory -> counting), COORDINATE).library;
 
     // A claim that a slow machine delays is followed by a second read.
@@ -606,15 +609,11 @@ final class CoordinationIT {
   void syncCall_afterAnotherCachesTimeout_makesNoExtraRead() {
     AtomicInteger reads = new AtomicInteger();
     CacheManager timingOut =
-        new HomeMade.Manager(
-            name ->
-                new HomeMade.InMap(name, values) {
-                  @Override
-                  protected Object lookup(Object key) {
-                    reads.incrementAndGet();
-                    throw new QueryTimeoutException("no reply");
-                  }
-                });
+        onEachRead(
+            () -> {
+              reads.incrementAndGet();
+              throw new QueryTimeoutException("no reply");
+            });
     try (RedisServerProcess own = RedisServerProcess.start();
         Instance instance =
             new Instance(
