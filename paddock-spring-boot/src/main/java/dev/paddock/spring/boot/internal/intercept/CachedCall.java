@@ -241,7 +241,7 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
     ProtectedEntry entry;
     try {
       if (bypass != null) {
-        // Inside the error handler, so that a swallowed failure does not count as an answer.
+        // The observation must see a failure before the error handler can swallow it.
         return observed.<Cache.ValueWrapper>lookUp(bypass, () -> cache.get(key));
       }
       Cache.ValueWrapper hit = foreign.read(key);
