@@ -28,10 +28,13 @@ jobs:
         with:
           fetch-depth: 0 # The compatibility check builds the last release from history.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # Maven uses the account's home directory, which in a container job is not $HOME.
+      - id: account
+        run: echo "home=$(getent passwd "$(id -u)" | cut -d':' -f6)" >> "$GITHUB_OUTPUT"
       - uses: actions/cache@v4
         with:
           path: |
-            /root/.m2/repository
+            ${{ steps.account.outputs.home }}/.m2/repository
             ~/.cache/paddock-*
           key: build-${{ hashFiles('**/pom.xml', '.ci/common.sh') }}
           restore-keys: build-
