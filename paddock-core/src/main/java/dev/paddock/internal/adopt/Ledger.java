@@ -342,6 +342,14 @@ final class Ledger {
                             && covered.test(write.key)));
   }
 
+  boolean mayChange(KeyRange key) {
+    return locked(
+        () -> {
+          KeyWrite latest = keys.get(key);
+          return (latest != null && latest.guard != Guard.NONE) || isCleared(key);
+        });
+  }
+
   @Nullable Clear queuedClear(KeyRange range) {
     return locked(() -> last(range, State.QUEUED));
   }

@@ -363,6 +363,11 @@ final class OrderedWrites implements Writes {
   }
 
   @Override
+  public boolean mayChange(KeyRange key) {
+    return !ledger.isEmpty() && ledger.mayChange(key);
+  }
+
+  @Override
   public @Nullable Pending pending(byte[] bytes) {
     if (isIdle()) {
       return null;

@@ -79,6 +79,9 @@ public interface Writes {
   /** Whether a background put within a range is unconfirmed, so that a write could overtake it. */
   boolean hasBackgroundPut(KeyRange range);
 
+  /** Whether a background or failed write could still replace or remove a key's value. */
+  boolean mayChange(KeyRange key);
+
   Write begin(Change change);
 
   /**

@@ -82,7 +82,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own)
       throws Throwable {
     AdoptedPut put = new AdoptedPut(this, key, value, ttl, own);
-    Bypass bypass = bypass(KeyRange.key(key));
+    Bypass bypass = bypassOfPut(key);
     if (bypass == null) {
       outbox().put(put);
     } else if (!put.endsLoad()) {
@@ -95,7 +95,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
   }
 
   @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
-    if (bypass(KeyRange.key(key)) != null) {
+    if (bypassOfPut(key) != null) {
       return call.proceed();
     }
     return outbox()
@@ -159,6 +159,12 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
             || cache.writes().hasBackgroundPut(inEngine(range))
         ? null
         : bypass;
+  }
+
+  /** Earlier evictions and their replays spare only the puts that they know of. */
+  private @Nullable Bypass bypassOfPut(byte[] key) {
+    Bypass bypass = bypass(KeyRange.key(key));
+    return bypass == null || cache.writes().mayChange(inEngine(KeyRange.key(key))) ? null : bypass;
   }
 
   /** A write of this process that is still on its way could land after the probe. */
