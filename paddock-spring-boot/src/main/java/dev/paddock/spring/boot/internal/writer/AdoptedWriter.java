@@ -151,8 +151,7 @@ public final class AdoptedWriter implements MethodInterceptor {
     if (bypass != null) {
       BypassedKey bypassed = new BypassedKey(writer, cache, key, bypass.observation());
       WriterRead lookup = WriterRead.current();
-      // A caller that has waited for a load still needs the bytes that it got.
-      if (reads && (lookup == null || !lookup.isReplay())) {
+      if (reads && (lookup == null || !lookup.isRepeat())) {
         return bypassed.read(call);
       }
       if (method.equals("store") || (method.equals("put") && isFill(lookup, key))) {

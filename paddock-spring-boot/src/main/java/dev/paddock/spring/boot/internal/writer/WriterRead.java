@@ -139,8 +139,9 @@ public final class WriterRead {
     return Thread.currentThread().equals(replier) && !reader.equals(replier);
   }
 
-  boolean isReplay() {
-    return replay != null;
+  /** Whether this repeats a lookup that was protected, and so must not read from Redis again. */
+  boolean isRepeat() {
+    return replay != null || rejected != null;
   }
 
   /** Notes a read of a cache whose protection is off. */
