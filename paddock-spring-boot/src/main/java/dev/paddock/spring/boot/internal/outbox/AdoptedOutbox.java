@@ -130,13 +130,10 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
   private static void sendChecked(AdoptedPut put, ValueCheck check) throws Throwable {
     CompletableFuture<Boolean> due = check.beforePut();
     try {
-      if (!put.isFill() && !put.writes().writer().isDirect()) {
+      if (!put.isFill()) {
         put.sendOrEvict(due);
       } else if (due.join()) {
         put.send();
-      } else if (!put.isFill()) {
-        // Readers in this process wait for it, and the caller may have waited out a timeout.
-        undo(put);
       }
     } finally {
       if (due.getNow(false)) {
