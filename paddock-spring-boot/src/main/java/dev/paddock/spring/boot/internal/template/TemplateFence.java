@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.internal.connection.Pipelines;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -36,11 +37,10 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
   /** Waits for the whole scan, as long as Redis keeps answering. */
   void fenceMatching(KeyRange pattern) {
     Pending fence = fence(List.of(pattern));
-    do {
+    Duration patience = store.commandTimeout().dividedBy(2);
+    while (!fence.isDone() && !store.isClosed() && store.route().answersWithin(patience)) {
       fence.settled().join();
-    } while (!fence.isDone()
-        && !store.isClosed()
-        && store.route().answersWithin(store.commandTimeout()));
+    }
   }
 
   /** Fences without waiting: if possible in the pipeline itself, ahead of the write. */
