@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.PaddockException;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spring.boot.internal.CallFrame;
 import dev.paddock.spring.boot.internal.Capabilities;
@@ -120,7 +121,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
     WriterRead observed = new WriterRead();
     return observed.<@Nullable T>during(
         () ->
-            super.doGet(
+            getOrRefuse(
                 cache,
                 key,
                 () -> {
@@ -142,6 +143,29 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
                       ? UnsharedEntry.<@Nullable T>call(limited, () -> callUnchecked(loader))
                       : loader.call();
                 }));
+  }
+
+  /**
+   * After a failed read, Spring reports that failure in place of whatever its loader throws. A
+   * caller that was refused a load must learn of the refusal instead.
+   */
+  private <T> @Nullable T getOrRefuse(Cache cache, Object key, Callable<T> loader) {
+    List<PaddockException> refusal = new ArrayList<>(1);
+    try {
+      return super.doGet(
+          cache,
+          key,
+          () -> {
+            try {
+              return loader.call();
+            } catch (PaddockException e) {
+              refusal.add(e);
+              throw e;
+            }
+          });
+    } catch (Cache.ValueRetrievalException e) {
+      throw refusal.isEmpty() ? e : new Cache.ValueRetrievalException(key, loader, refusal.get(0));
+    }
   }
 
   /** Gives a {@code sync} method a span if it runs inside a load that has yet to start. */
