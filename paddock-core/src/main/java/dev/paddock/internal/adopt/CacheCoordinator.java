@@ -243,6 +243,13 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
+  public void suspectOutage() {
+    if (cache.limiter() != null) {
+      cache.limiter().suspectOutage();
+    }
+  }
+
+  @Override
   public void onShared(Claim claim) {
     if (claim.answer().join() instanceof GrantedLoad<?, ?> unused) {
       unused.avoided();

@@ -95,6 +95,7 @@ final class AsideRead<V, E extends Exception> {
           });
     } catch (Unavailable e) {
       key.reach = Reach.OUTAGE;
+      coordinator.suspectOutage();
       return null;
     }
   }

@@ -73,6 +73,12 @@ public interface Coordinator {
   /** Reports one of the application's own reads to listeners and meters. */
   void onRead(byte[] key, boolean hit);
 
+  /**
+   * Says that one of the application's own reads got no reply. Its caller has paid a timeout, and
+   * must not pay another one for a permit of the load limit.
+   */
+  void suspectOutage();
+
   /** Reports that a claim's caller has got another caller's value, and does not run its method. */
   void onShared(Claim claim);
 

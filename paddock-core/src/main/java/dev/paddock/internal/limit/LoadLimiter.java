@@ -145,6 +145,11 @@ public final class LoadLimiter {
         });
   }
 
+  /** Says that a command of another client to the same store got no reply. */
+  public void suspectOutage() {
+    execute(lease::suspectOutage);
+  }
+
   public void request(Permit permit, boolean parked) {
     execute(
         () -> {

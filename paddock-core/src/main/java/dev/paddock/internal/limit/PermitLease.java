@@ -39,6 +39,11 @@ final class PermitLease {
   private static final long RESUBSCRIBE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** How long the store has to disprove a suspected outage. */
+  private static final long SUSPICION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final String UNREACHABLE = "cannot be coordinated through the store";
+
   private final EngineContext engine;
   private final CacheEvents events;
   private final String cache;
@@ -63,6 +68,8 @@ final class PermitLease {
   private boolean unsupported;
   private boolean leaving;
   private boolean failed;
+  private boolean suspected;
+  private long replies;
 
   private boolean member;
   private long joinedNanos;
@@ -168,6 +175,28 @@ final class PermitLease {
     due = true;
   }
 
+  /** Reports at once, and falls back without waiting for a timeout if the store stays silent. */
+  void suspectOutage() {
+    if (fallback || suspected) {
+      return;
+    }
+    suspected = true;
+    due = true;
+    long before = replies;
+    engine.schedule(
+        () ->
+            serial.execute(
+                () -> {
+                  if (replies == before) {
+                    suspected = false;
+                    // Only a report can end the fallback, and an idle lease schedules none.
+                    due = true;
+                    fallBack(UNREACHABLE);
+                  }
+                }),
+        SUSPICION_NANOS);
+  }
+
   void stop(CompletableFuture<Boolean> done) {
     leaving = true;
     if (unsupported || !(member || inProgress)) {
@@ -250,6 +279,8 @@ final class PermitLease {
   }
 
   private void onReply(PermitReply answer, long sentNanos) {
+    replies++;
+    suspected = false;
     if (answer.processes() == 0) {
       unsupported = true;
       stopping.forEach(done -> done.complete(true));
@@ -300,7 +331,7 @@ final class PermitLease {
     }
     scheduleNext(RETRY_NANOS);
     if (sent.wanted() > 0) {
-      fallBack("cannot be coordinated through the store");
+      fallBack(UNREACHABLE);
     }
   }
 

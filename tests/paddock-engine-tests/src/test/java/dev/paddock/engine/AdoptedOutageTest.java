@@ -65,6 +65,56 @@ final class AdoptedOutageTest {
     fleet.assertAtRest();
   }
 
+  private AdoptedNode limited(String name) {
+    AdoptedNode node = new AdoptedNode(fleet, name, builder -> builder.loadLimit("db", 1));
+    fleet.advance(ofSeconds(2));
+    return node;
+  }
+
+  @Test
+  void permit_afterAReadWithoutReply_costsNoTimeout() {
+    AdoptedNode b = limited("b");
+    fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
+
+    b.coordinator.suspectOutage();
+    Claim first = b.coordinator.acquirePermit(true, Claimant.UNKNOWN);
+    Claim second = b.coordinator.acquirePermit(true, Claimant.UNKNOWN);
+    fleet.advance(ofMillis(100));
+
+    assertThat(first.answer()).isCompletedWithValueMatching(Grant.class::isInstance);
+    assertThat(second.answer()).isNotDone();
+  }
+
+  @Test
+  void suspectedOutage_whileRedisAnswers_keepsTheLimit() {
+    AdoptedNode b = limited("b");
+    AdoptedNode c = limited("c");
+    c.granted(c.coordinator.acquirePermit(true, Claimant.UNKNOWN));
+
+    b.coordinator.suspectOutage();
+    Claim claim = b.coordinator.acquirePermit(true, Claimant.UNKNOWN);
+    fleet.advance(ofMillis(500));
+
+    assertThat(claim.answer()).isNotDone();
+  }
+
+  @Test
+  void suspectedOutage_ofAnIdleProcess_endsWhenRedisAnswersAgain() {
+    AdoptedNode b = limited("b");
+    AdoptedNode c = limited("c");
+    fleet.redis.setInterceptor(request -> RequestFate.NOT_SENT);
+    b.coordinator.suspectOutage();
+    fleet.advance(ofSeconds(30));
+    fleet.redis.setInterceptor(request -> RequestFate.DELIVERED);
+    fleet.advance(ofSeconds(10));
+
+    c.granted(c.coordinator.acquirePermit(true, Claimant.UNKNOWN));
+    Claim claim = b.coordinator.acquirePermit(true, Claimant.UNKNOWN);
+    fleet.advance(ofMillis(500));
+
+    assertThat(claim.answer()).isNotDone();
+  }
+
   @Test
   void callerWhoseReadWorked_getsALeaseBesideTheInProcessLoad() {
     a.granted(claimInProcess());

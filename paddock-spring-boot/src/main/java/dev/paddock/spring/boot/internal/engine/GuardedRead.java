@@ -9,6 +9,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * whose caller would fail with them, because they might have succeeded.
  */
 public final class GuardedRead {
+  private final Coordinator coordinator;
   private final @Nullable Circuit circuit;
   private final Runnable onFailure;
   private final boolean alwaysCarriesOn;
@@ -27,11 +29,13 @@ public final class GuardedRead {
   private final byte[] key;
 
   public GuardedRead(
+      Coordinator coordinator,
       @Nullable Circuit circuit,
       boolean alwaysCarriesOn,
       FactoryRoute route,
       byte[] key,
       Runnable onFailure) {
+    this.coordinator = coordinator;
     this.circuit = circuit;
     this.alwaysCarriesOn = alwaysCarriesOn;
     this.route = route;
@@ -81,6 +85,7 @@ public final class GuardedRead {
     if (timeout == null || !(alwaysCarriesOn || requireNonNull(circuit).callersCarryOn())) {
       return null;
     }
+    coordinator.suspectOutage();
     onFailure.run();
     return ClientFailures.like(timeout);
   }
@@ -93,6 +98,9 @@ public final class GuardedRead {
 
   /** The probe uses the kind of connection that failed, since another kind may be working. */
   private void onFailure(Throwable failure, boolean reactive) {
+    if (ClientFailures.isTimeout(failure)) {
+      coordinator.suspectOutage();
+    }
     // An interrupt is the caller's own doing, and says nothing about Redis.
     if (circuit == null || Thread.currentThread().isInterrupted()) {
       return;

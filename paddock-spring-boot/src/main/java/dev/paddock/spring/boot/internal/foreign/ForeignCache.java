@@ -78,6 +78,7 @@ public final class ForeignCache implements CommitRevocations.Target {
 
   void suspectOutage() {
     shared.revoker().suspectOutage();
+    adopted.coordinator().suspectOutage();
   }
 
   boolean defersPuts() {

@@ -12,6 +12,7 @@ import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.client.OpenLoad;
@@ -255,14 +256,13 @@ final class TemplateKey<K, V> extends AsideKey<V> {
 
   @Override
   public <T extends @Nullable Object> T guarded(Supplier<T> read) {
-    Circuit circuit =
-        requireNonNull(cache)
-            .coordinator()
-            .circuit(bytes(), direct ? store().shardOf(bytes()) : ROUTED);
+    Coordinator coordinator = requireNonNull(cache).coordinator();
+    Circuit circuit = coordinator.circuit(bytes(), direct ? store().shardOf(bytes()) : ROUTED);
     Supplier<T> reply;
     try {
       reply =
-          new GuardedRead(direct ? circuit : null, true, store().route(), bytes(), () -> {})
+          new GuardedRead(
+                  coordinator, direct ? circuit : null, true, store().route(), bytes(), () -> {})
               .get(() -> unlessOutage(read));
     } catch (DataAccessException e) {
       if (Thread.currentThread().isInterrupted()) {

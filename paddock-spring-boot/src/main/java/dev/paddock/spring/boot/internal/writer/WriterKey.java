@@ -115,6 +115,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
 
   private GuardedRead guarded(@Nullable WriterRead read, boolean sync) {
     return new GuardedRead(
+        cache.coordinator(),
         circuit(),
         false,
         writer.route(),
