@@ -98,6 +98,12 @@ final class SchedulesIT {
     "8269166655291511123, COORDINATED+ADVISED_FACTORY, a clear and a sync read while Redis stalls",
     "346039687090890334, COORDINATED+SWITCH, observed reads stall and their errors are swallowed",
     "7489468824230547426, OUTBOX+CUSTOM_WRITER, a deferred fill whose commit comes late",
+    "7177164352032601584, SWITCH, a put without protection follows a failed eviction",
+    "4096579700455682034, ROLLBACKS+SWITCH, a switch follows a failed sync read",
+    "6989589106205571045, OUTBOX, the check of a put stalls",
+    "1909898853448881217, CACHE_ASIDE+ADVISED_FACTORY+POLICIES, a pattern delete stalls",
+    "9202640202465032572, ROUTING_FACTORY, a load limit refuses a sync call after a failed read",
+    "8480159515791716144, ROUTING_FACTORY, a load needs a permit while Redis stalls",
   })
   void schedule_furtherFixedSeed_isNoWorseWithPaddock(long seed, String setup) {
     new Comparison(seed, Setup.parse(setup), false, null).verify();
