@@ -44,7 +44,6 @@ import org.junit.jupiter.api.condition.JRE;
 final class PinnedThreadsIT {
   private static final int KEYS = 4;
   private static final int CALLERS = 200;
-  private static final Duration LOAD = Duration.ofMillis(200);
   private static final String PINNED = "jdk.VirtualThreadPinned";
 
   /** Waits in its initialiser, which is called from native code: no carrier is left there. */
@@ -93,9 +92,16 @@ final class PinnedThreadsIT {
         .isEmpty();
   }
 
+  private static boolean isWaiting(Thread thread) {
+    Thread.State state = thread.getState();
+    return state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
+  }
+
   private static void callAll(Cache<String, String> cache, String prefix, AtomicInteger loads)
       throws Exception {
-    CountDownLatch started = new CountDownLatch(CALLERS);
+    Queue<Thread> callers = new ConcurrentLinkedQueue<>();
+    CountDownLatch finish = new CountDownLatch(1);
+    int allLoads = loads.get() + KEYS;
     ExecutorService threads = virtualThreads();
     try {
       List<Future<String>> answers = new ArrayList<>();
@@ -104,18 +110,23 @@ final class PinnedThreadsIT {
         answers.add(
             threads.submit(
                 () -> {
-                  started.countDown();
+                  callers.add(Thread.currentThread());
                   return cache.get(
                       key,
                       k -> {
                         loads.incrementAndGet();
-                        // However many carriers there are, all callers get to wait.
-                        assertThat(started.await(60, TimeUnit.SECONDS)).isTrue();
-                        Thread.sleep(LOAD.toMillis());
+                        assertThat(finish.await(60, TimeUnit.SECONDS)).isTrue();
                         return "v " + k;
                       });
                 }));
       }
+      Awaitility.await("all callers to wait, however many carriers there are")
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () ->
+                  loads.get() >= allLoads
+                      && callers.stream().filter(PinnedThreadsIT::isWaiting).count() == CALLERS);
+      finish.countDown();
       for (int i = 0; i < CALLERS; i++) {
         assertThat(answers.get(i).get(60, TimeUnit.SECONDS)).isEqualTo("v " + prefix + i % KEYS);
       }
