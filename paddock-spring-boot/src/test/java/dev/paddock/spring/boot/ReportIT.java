@@ -160,6 +160,8 @@ final class ReportIT {
     Instance app = start(ADOPTED, COUNTING);
     HeldQuery query = new HeldQuery(() -> "Tides");
     var calls = Instance.herd(12, library -> library.find("1", query), app);
+    // Until the load begins, its lease could go to a waiter, whose wait was then in vain.
+    query.awaitRuns(1);
 
     app.context.getBean(PaddockSwitch.class).setAll(ProtectionMode.OFF);
 
