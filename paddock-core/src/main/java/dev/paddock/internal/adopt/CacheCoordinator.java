@@ -244,9 +244,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
 
   @Override
   public void suspectOutage() {
-    if (cache.limiter() != null) {
-      cache.limiter().suspectOutage();
-    }
+    flights.suspectOutage();
   }
 
   @Override

@@ -72,6 +72,13 @@ public final class FlightTable<K, V> {
     }
   }
 
+  /** Tells the load limit, if there is one, that the store may be unreachable. */
+  public void suspectOutage() {
+    if (cache.limiter() != null) {
+      cache.limiter().suspectOutage();
+    }
+  }
+
   public Collection<Flight<K, V>> all() {
     return all.values();
   }
