@@ -48,8 +48,8 @@ public record AdoptedPut(
 
   /**
    * Sends the put if it is due, and otherwise evicts its key, so that the old value is gone either
-   * way. It waits for that answer after the revocation, so that in an outage the two share one
-   * timeout.
+   * way. Both happen on this thread, on which a custom writer may depend. It waits for that answer
+   * after the revocation, so that in an outage the two share one timeout.
    */
   @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
   public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
