@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -59,7 +60,7 @@ final class Fleet implements AutoCloseable {
             .setPGStartupWait(START_MAX)
             .start();
     redis = RedisServerProcess.start();
-    console = postgres.getPostgresDatabase().getConnection();
+    console = connect();
     execute("CREATE EXTENSION pg_stat_statements");
     execute("SET trending.votes = " + votes);
     ScriptUtils.executeSqlScript(
@@ -161,6 +162,21 @@ final class Fleet implements AutoCloseable {
       row.next();
       return row.getLong(1);
     }
+  }
+
+  /** Returns whether a session waits for a lock of a mode, as {@code pg_locks} names it. */
+  boolean waitsForLock(String mode) throws SQLException {
+    try (PreparedStatement statement =
+        console.prepareStatement("SELECT 1 FROM pg_locks WHERE NOT granted AND mode = ?")) {
+      statement.setString(1, mode);
+      try (ResultSet row = statement.executeQuery()) {
+        return row.next();
+      }
+    }
+  }
+
+  Connection connect() throws SQLException {
+    return postgres.getPostgresDatabase().getConnection();
   }
 
   void execute(String sql) throws SQLException {

@@ -11,11 +11,14 @@ import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -36,7 +39,7 @@ final class TrendingPostsIT {
   /** A slow machine must not look like a Redis that does not answer, or a lost lease. */
   private static final String[] PATIENCE = {
     "--spring.cache.redis.time-to-live=1h",
-    // Loads that are released together must not all end in the same instant.
+    // One query per instance, so that the test can let the first ones through alone.
     "--spring.datasource.hikari.maximum-pool-size=1",
     "--spring.datasource.hikari.connection-timeout=300000",
     Rollout.SWITCHABLE,
@@ -83,10 +86,28 @@ final class TrendingPostsIT {
         .atMost(Duration.ofMinutes(2))
         .until(() -> reads(instances.get(0)) + reads(instances.get(1)) >= sent + REQUESTS);
     sent += REQUESTS;
-    fleet.execute("COMMIT");
-    List<HttpResponse<String>> all = answers.stream().map(CompletableFuture::join).toList();
-    await().atMost(Duration.ofMinutes(2)).until(() -> fleet.millisToLive("trending::all") > 0);
-    return all;
+    releaseQueries();
+    return answers.stream().map(CompletableFuture::join).toList();
+  }
+
+  /**
+   * Lets the first queries run, and the others once Redis has the board. The report cannot tell
+   * that a load was avoidable if it ends before the first put has arrived.
+   */
+  private void releaseQueries() throws SQLException {
+    await().atMost(Duration.ofMinutes(2)).until(() -> fleet.waitsForLock("AccessShareLock"));
+    try (Connection gate = fleet.connect();
+        Statement statement = gate.createStatement()) {
+      // PostgreSQL grants this lock after the queries that wait now, and before all later ones.
+      FutureTask<Boolean> locked =
+          new FutureTask<>(() -> statement.execute("BEGIN; LOCK TABLE votes"));
+      new Thread(locked, "gate").start();
+      await().atMost(Duration.ofMinutes(2)).until(() -> fleet.waitsForLock("AccessExclusiveLock"));
+      fleet.execute("COMMIT");
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .until(() -> locked.isDone() && fleet.millisToLive("trending::all") > 0);
+    }
   }
 
   @Test
@@ -119,6 +140,7 @@ final class TrendingPostsIT {
 
     assertThat(result.observed().queries()).isEqualTo(REQUESTS);
     assertThat(result.observed().loads()).isEqualTo(REQUESTS);
+    assertThat(result.predicted()).isBetween(1L, (long) instances.size());
     assertThat(result.advice()).containsExactly("paddock.caches.trending.protection=on");
     assertThat(result.protectedStep()).isEqualTo(new Rollout.Step(1, 1, 0, REQUESTS - 1));
     assertThat(result).matches(Rollout.Result::isAccurate);
