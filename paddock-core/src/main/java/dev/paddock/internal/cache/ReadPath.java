@@ -284,6 +284,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (!passes(call, entry, () -> useRead(call, entry))) {
       return;
     }
+    call.barred = entry;
     long now = gateway.store().nowMillis(call.storeKey);
     boolean fresh = now < entry.softExpiryMillis();
     if (!fresh && !call.acceptsStale(policy, entry)) {

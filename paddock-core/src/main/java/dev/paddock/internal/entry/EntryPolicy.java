@@ -67,7 +67,8 @@ public final class EntryPolicy<V> {
    * Checks an entry against tag invalidations, and those that the replay queue had to drop.
    *
    * @param sinceNanos when the call began
-   * @param checked whether {@link #resolve} has accepted the entry for this call
+   * @param checked whether the entry has passed for this call, so that only a known invalidation
+   *     rejects it
    */
   public Barriers.Verdict verdict(
       StoreKey key, StoredEntry entry, long sinceNanos, boolean checked) {

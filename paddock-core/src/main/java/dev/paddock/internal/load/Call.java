@@ -76,7 +76,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Was there when the fill was sent whose outcome says whether anything was invalidated since. */
   public boolean beforeFill;
 
-  /** The entry whose barriers have been read for this call. */
+  /** The entry that has passed the tag check for this call. */
   public @Nullable StoredEntry barred;
 
   /** The near cache's stamp from before anything was asked for this call. */
@@ -258,7 +258,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public abstract boolean blocks();
 
   boolean canUse(EntryPolicy<V> policy, StoredEntry entry) {
-    return policy.isGood(storeKey, entry, startNanos, barred == entry);
+    return policy.isGood(storeKey, entry, startNanos, hasPassed(entry));
+  }
+
+  /** A check holds for the whole call, even if a later command returns the same value again. */
+  private boolean hasPassed(StoredEntry entry) {
+    StoredEntry passed = barred;
+    return passed != null
+        && passed.loadStartMillis() == entry.loadStartMillis()
+        && passed.tags().equals(entry.tags())
+        && passed.markerVersions().equals(entry.markerVersions());
   }
 
   /** Whether an entry that is due for a refresh answers this call immediately. */
