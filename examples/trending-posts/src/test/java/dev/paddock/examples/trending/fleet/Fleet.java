@@ -39,6 +39,7 @@ final class Fleet implements AutoCloseable {
   static final Path MODULE = module();
   private static final Path JAR = MODULE.resolve("target/trending-posts.jar");
   private static final Pattern PORT = Pattern.compile("Tomcat started on port (\\d+)");
+  private static final Pattern SETS = Pattern.compile("cmdstat_p?set(?:ex)?:calls=(\\d+)");
   private static final Duration START_MAX = Duration.ofMinutes(3);
   private static final String AGGREGATIONS =
       "SELECT coalesce(sum(calls), 0) FROM pg_stat_statements WHERE query LIKE '%AS score%'";
@@ -153,6 +154,14 @@ final class Fleet implements AutoCloseable {
   /** Returns the PTTL of a key, which is negative if the key is missing. */
   long millisToLive(String key) {
     return (Long) Objects.requireNonNull(redis.console().command("PTTL", key));
+  }
+
+  /** Returns how many values Redis has been sent since its start. */
+  long puts() {
+    return SETS.matcher(Objects.requireNonNull(redis.console().text("INFO", "commandstats")))
+        .results()
+        .mapToLong(calls -> Long.parseLong(calls.group(1)))
+        .sum();
   }
 
   /** Returns how often the board was computed, by the database's own count. */

@@ -51,8 +51,6 @@ final class TrendingPostsIT {
     "--paddock.caches.trending.max-wait=5m"
   };
 
-  private static final Pattern CALLS = Pattern.compile("\"calls\":(\\d+)");
-
   private final HttpClient client = HttpClient.newHttpClient();
 
   private final List<Fleet.Instance> instances = new ArrayList<>();
@@ -82,9 +80,7 @@ final class TrendingPostsIT {
     for (int i = 0; i < REQUESTS; i++) {
       answers.add(ask(instances.get(i % 2), "/boards/all"));
     }
-    await()
-        .atMost(Duration.ofMinutes(2))
-        .until(() -> reads(instances.get(0)) + reads(instances.get(1)) >= sent + REQUESTS);
+    await().atMost(Duration.ofMinutes(2)).until(() -> reported("calls") >= sent + REQUESTS);
     sent += REQUESTS;
     releaseQueries();
     return answers.stream().map(CompletableFuture::join).toList();
@@ -134,8 +130,20 @@ final class TrendingPostsIT {
             .run(
                 started -> {
                   started.run();
+                  long puts = fleet.puts();
+                  long avoidable = reported("loadsAvoidable");
                   herd();
-                  return fleet.aggregations();
+                  long loads = fleet.aggregations();
+                  // Spring's puts, and the checks that precede them, end after their requests.
+                  await()
+                      .atMost(Duration.ofMinutes(2))
+                      .untilAsserted(
+                          () -> {
+                            assertThat(fleet.puts() - puts).isGreaterThanOrEqualTo(loads);
+                            assertThat(reported("loadsAvoidable") - avoidable)
+                                .isGreaterThanOrEqualTo(loads - instances.size());
+                          });
+                  return loads;
                 });
 
     assertThat(result.observed().queries()).isEqualTo(REQUESTS);
@@ -151,9 +159,13 @@ final class TrendingPostsIT {
         HttpRequest.newBuilder(instance.uri(path)).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Returns how many reads an instance has made since its start. */
-  private long reads(Fleet.Instance instance) {
-    Matcher calls = CALLS.matcher(ask(instance, "/actuator/paddock/trending").join().body());
-    return calls.find() ? Long.parseLong(calls.group(1)) : 0;
+  /** Returns a figure of the report, summed over the instances since their start. */
+  private long reported(String figure) {
+    Pattern field = Pattern.compile("\"" + figure + "\":(\\d+)");
+    return instances.stream()
+        .map(instance -> field.matcher(ask(instance, "/actuator/paddock/trending").join().body()))
+        .filter(Matcher::find)
+        .mapToLong(found -> Long.parseLong(found.group(1)))
+        .sum();
   }
 }
