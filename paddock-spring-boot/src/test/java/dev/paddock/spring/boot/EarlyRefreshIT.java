@@ -180,10 +180,14 @@ final class EarlyRefreshIT {
     due(shape);
     Library.TENANT.set("north");
     try {
-      assertThat(hits(() -> shape.read(app.library, id, Library.TENANT::get))).endsWith("north");
+      assertThat(hits(() -> shape.read(app.library, id, Library.TENANT::get))).contains("north");
     } finally {
       Library.TENANT.remove();
     }
+
+    // With a background writer, the hits that follow a refresh can overtake its fill.
+    eventually(() -> secondsLeft(key) > 9 * HOUR);
+    assertThat(shape.read(app.library, id, () -> "uncached")).isEqualTo("north");
   }
 
   @ParameterizedTest
