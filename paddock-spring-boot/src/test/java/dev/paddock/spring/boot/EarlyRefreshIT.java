@@ -180,7 +180,12 @@ final class EarlyRefreshIT {
     due(shape);
     Library.TENANT.set("north");
     try {
-      assertThat(hits(() -> shape.read(app.library, id, Library.TENANT::get))).contains("north");
+      var answers = hits(() -> shape.read(app.library, id, Library.TENANT::get));
+      assertThat(answers).contains("north");
+      if (shape == Shape.SYNC) {
+        // A sync method waits for its fill.
+        assertThat(answers).endsWith("north");
+      }
     } finally {
       Library.TENANT.remove();
     }
