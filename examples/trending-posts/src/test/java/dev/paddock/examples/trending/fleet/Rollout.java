@@ -87,6 +87,11 @@ final class Rollout {
         sum(after, "loadsAvoided") - sum(before, "loadsAvoided"));
   }
 
+  /** Returns a figure of the report, summed over the instances since their start. */
+  long reported(String figure) {
+    return sum(reports(), figure);
+  }
+
   private static long sum(List<JsonNode> reports, String figure) {
     return reports.stream().mapToLong(report -> report.required(figure).asLong()).sum();
   }

@@ -19,8 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +52,7 @@ final class TrendingPostsIT {
   private final HttpClient client = HttpClient.newHttpClient();
 
   private final List<Fleet.Instance> instances = new ArrayList<>();
+  private final Rollout rollout = new Rollout(instances);
   private Fleet fleet;
   private long sent;
 
@@ -80,7 +79,7 @@ final class TrendingPostsIT {
     for (int i = 0; i < REQUESTS; i++) {
       answers.add(ask(instances.get(i % 2), "/boards/all"));
     }
-    await().atMost(Duration.ofMinutes(2)).until(() -> reported("calls") >= sent + REQUESTS);
+    await().atMost(Duration.ofMinutes(2)).until(() -> rollout.reported("calls") >= sent + REQUESTS);
     sent += REQUESTS;
     releaseQueries();
     return answers.stream().map(CompletableFuture::join).toList();
@@ -126,25 +125,24 @@ final class TrendingPostsIT {
   @Timeout(600)
   void rollout_predictsTheLoadsThatProtectionRuns() throws Exception {
     Rollout.Result result =
-        new Rollout(instances)
-            .run(
-                started -> {
-                  started.run();
-                  long puts = fleet.puts();
-                  long avoidable = reported("loadsAvoidable");
-                  herd();
-                  long loads = fleet.aggregations();
-                  // Spring's puts, and the checks that precede them, end after their requests.
-                  await()
-                      .atMost(Duration.ofMinutes(2))
-                      .untilAsserted(
-                          () -> {
-                            assertThat(fleet.puts() - puts).isGreaterThanOrEqualTo(loads);
-                            assertThat(reported("loadsAvoidable") - avoidable)
-                                .isGreaterThanOrEqualTo(loads - instances.size());
-                          });
-                  return loads;
-                });
+        rollout.run(
+            started -> {
+              started.run();
+              long puts = fleet.puts();
+              long avoidable = rollout.reported("loadsAvoidable");
+              herd();
+              long loads = fleet.aggregations();
+              // Spring's puts, and the checks that precede them, end after their requests.
+              await()
+                  .atMost(Duration.ofMinutes(2))
+                  .untilAsserted(
+                      () -> {
+                        assertThat(fleet.puts() - puts).isGreaterThanOrEqualTo(loads);
+                        assertThat(rollout.reported("loadsAvoidable") - avoidable)
+                            .isGreaterThanOrEqualTo(loads - instances.size());
+                      });
+              return loads;
+            });
 
     assertThat(result.observed().queries()).isEqualTo(REQUESTS);
     assertThat(result.observed().loads()).isEqualTo(REQUESTS);
@@ -157,15 +155,5 @@ final class TrendingPostsIT {
   private CompletableFuture<HttpResponse<String>> ask(Fleet.Instance instance, String path) {
     return client.sendAsync(
         HttpRequest.newBuilder(instance.uri(path)).build(), HttpResponse.BodyHandlers.ofString());
-  }
-
-  /** Returns a figure of the report, summed over the instances since their start. */
-  private long reported(String figure) {
-    Pattern field = Pattern.compile("\"" + figure + "\":(\\d+)");
-    return instances.stream()
-        .map(instance -> field.matcher(ask(instance, "/actuator/paddock/trending").join().body()))
-        .filter(Matcher::find)
-        .mapToLong(found -> Long.parseLong(found.group(1)))
-        .sum();
   }
 }
