@@ -318,6 +318,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     cache.local().watch();
+    // By identity: an entry that was read again can enter the near cache, so it is checked again.
     Barriers.Verdict verdict =
         policy.verdict(call.storeKey, entry, call.startNanos, call.barred == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {
