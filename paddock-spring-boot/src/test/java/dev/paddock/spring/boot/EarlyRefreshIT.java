@@ -192,7 +192,7 @@ final class EarlyRefreshIT {
 
     // With a background writer, the hits that follow a refresh can overtake its fill.
     eventually(() -> secondsLeft(key) > 9 * HOUR);
-    assertThat(shape.read(app.library, id, () -> "uncached")).isEqualTo("north");
+    assertThat(other.cache("books").get(id, String.class)).isEqualTo("north");
   }
 
   @ParameterizedTest
