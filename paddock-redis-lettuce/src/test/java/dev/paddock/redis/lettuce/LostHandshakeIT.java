@@ -11,11 +11,17 @@ import dev.paddock.Paddock;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.ManagedEndpoint;
+import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.protocol.RedisHandshakeHandler;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.NettyCustomizer;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -46,17 +52,50 @@ final class LostHandshakeIT {
     }
   }
 
+  /** If the refusal arrives before Lettuce listens for it, Lettuce finds an empty pipeline. */
+  @Test
+  void connectionThatClosesBeforeLettuceListens_isTriedOnceMore() {
+    AtomicInteger losses = new AtomicInteger(1);
+    NettyCustomizer losing =
+        new NettyCustomizer() {
+          @Override
+          public void afterChannelInitialized(Channel channel) {
+            if (losses.getAndDecrement() > 0) {
+              channel.pipeline().remove(RedisHandshakeHandler.class);
+            }
+          }
+        };
+    ClientResources resources = ClientResources.builder().nettyCustomizer(losing).build();
+    try (RedisServerProcess redis = RedisServerProcess.start("--requirepass", "right");
+        RedisClient client = RedisClient.create(resources)) {
+      RedisURI uri = RedisURI.create("redis://:wrong@127.0.0.1:" + redis.port());
+
+      assertThatThrownBy(() -> open(LettuceRedis.using(client, uri)))
+          .hasMessageContaining("it refuses the user or the password");
+
+      losses.set(3);
+      assertThatThrownBy(() -> open(LettuceRedis.using(client, uri)))
+          .hasMessageContaining("it closed the connection before it answered");
+      assertThat(losses).hasValue(1);
+    } finally {
+      resources.shutdown().syncUninterruptibly();
+    }
+  }
+
+  private static void open(StoreFactory store) {
+    Paddock.newBuilder().store(store).connectTimeout(Duration.ofMinutes(1)).build().close();
+  }
+
   private static void connect(String uri, Client client) {
     if (client == Client.TOOL) {
       try (LettuceServers servers = LettuceServers.create(Duration.ofMinutes(1))) {
         servers.connect(RedisURI.create(uri)).close();
       }
     } else {
-      StoreFactory store =
+      open(
           client == Client.CLUSTER
               ? LettuceRedis.connect(List.of(RedisURI.create(uri)))
-              : LettuceRedis.connect(uri);
-      Paddock.newBuilder().store(store).connectTimeout(Duration.ofMinutes(1)).build().close();
+              : LettuceRedis.connect(uri));
     }
   }
 }

@@ -139,7 +139,11 @@ public final class OpenFailures {
   public static boolean isClosedEarly(Throwable failed) {
     return Causes.of(failed).stream()
         .anyMatch(
-            each -> says(each, "closed prematurely") || says(each, "Unexpected end of stream"));
+            each ->
+                says(each, "closed prematurely")
+                    // Lettuce, if the connection had closed by the time that it looked.
+                    || says(each, "RedisHandshakeHandler not registered")
+                    || says(each, "Unexpected end of stream"));
   }
 
   /** Says why one more connection of an open store could not be made. */
