@@ -355,7 +355,9 @@ final class FillRules {
             "FILL replaced seq " + before.seq() + " by " + after.seq() + " of the same epoch");
       }
     }
-    if (owner.equals(holder) && !owner(recordAfter).equals(owner)) {
+    // After a rollback only the record says who holds the lease.
+    boolean held = owner.equals(holder) || (holder == null && owner.equals(owner(recordBefore)));
+    if (held && !owner(recordAfter).equals(owner)) {
       // Freed with whatever outcome: the epoch ends with its record.
       holder = null;
       generation++;

@@ -129,6 +129,7 @@ final class SimulationTest {
     "ADOPTED, 883178590927, the replay queue overflows",
     "ADOPTED, 890442818482, a value is newer than an overflow",
     "CHANGES, 260624264217, clocks drift apart while a snapshot ages",
+    "TAGS, 8012, the holder of a lease that a rollback restored ends its epoch",
   })
   void world_withARareSituation_keepsTheInvariants(Worlds kind, long seed) {
     run(List.of(kind), seed, 1, 100_000);
