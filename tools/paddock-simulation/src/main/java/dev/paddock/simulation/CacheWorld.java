@@ -880,6 +880,9 @@ final class CacheWorld extends World {
     if (!isOver()) {
       checkReloads();
     }
+    if (!isOver() && FailSafeRule.appliesTo(processes[0].opened())) {
+      FailSafeRule.check(this, values, truth.version(), processes[0].opened(), KEY, tagging());
+    }
     if (!isOver()) {
       checkAtRest();
     }
@@ -976,8 +979,7 @@ final class CacheWorld extends World {
   private void checkReloads() {
     within(Duration.ofSeconds(10), () -> false);
     Cache<String, String> cache = processes[0].opened();
-    CallOptions<String, String> options =
-        settings.tagged ? cache.options().tags(TAG) : cache.options();
+    CallOptions<String, String> options = tagging();
     if (values.isAbsent(truth.version())) {
       change();
     }
@@ -993,6 +995,12 @@ final class CacheWorld extends World {
     } else if (left.join().value() != null) {
       violate(Invariant.I15, "a reload found nothing and left " + left.join().value());
     }
+  }
+
+  /** The first process's default options, with the tag if values have one. */
+  private CallOptions<String, String> tagging() {
+    CallOptions<String, String> options = processes[0].opened().options();
+    return settings.tagged ? options.tags(TAG) : options;
   }
 
   private void checkAtRest() {

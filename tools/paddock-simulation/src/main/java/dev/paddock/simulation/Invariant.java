@@ -37,7 +37,8 @@ enum Invariant {
   I29("an overdue load is hedged, through Redis once that answers again"),
   I30("a value from an old snapshot does not stay cached, unless the change log was bypassed"),
   I31("the change log is bypassed only while a key's shard answers in its place"),
-  I32("the outbox costs no current value, no needless repeat, and no wait once Redis is down");
+  I32("the outbox costs no current value, no needless repeat, and no wait once Redis is down"),
+  I33("a stale value that is kept as a fail-safe replaces a failed load");
 
   private final String text;
 

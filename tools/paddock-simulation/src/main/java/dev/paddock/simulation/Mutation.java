@@ -389,6 +389,13 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "toRefresh && call.canUse(cache.policy(), entry)",
             "toRefresh"),
         of(
+            "stale-checked-twice",
+            "a call rejects its stale value once its tag check has aged",
+            ENGINE + "load/Call.java",
+            Worlds.MIXED,
+            "startNanos, hasPassed(entry))",
+            "startNanos, false)"),
+        of(
             "deleted-row-stays",
             "a reload that finds nothing leaves the old value",
             ENGINE + "load/LoadAttempt.java",

@@ -1,0 +1,64 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.AsyncLoader;
+import dev.paddock.Cache;
+import dev.paddock.CallOptions;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A stale value that nobody has invalidated replaces a failed load, however slow that is (I33). */
+final class FailSafeRule {
+  private static final Duration TIME_TO_LIVE = Duration.ofMillis(10);
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+  private FailSafeRule() {}
+
+  static boolean appliesTo(Cache<String, String> cache) {
+    return !cache.configuration().failSafeFor().isZero();
+  }
+
+  /**
+   * Stores a value, lets it expire and fails its reload. No faults may be active.
+   *
+   * @param version one at which the source has a row
+   */
+  static void check(
+      World world,
+      Values values,
+      long version,
+      Cache<String, String> cache,
+      String key,
+      CallOptions<String, String> options) {
+    // Until the hold-off of the last invalidation has passed.
+    world.within(PATIENCE, () -> false);
+    CallOptions<String, String> brief = options.timeToLive(TIME_TO_LIVE);
+    String stale = values.put(version, cache.configuration(), brief);
+    world.within(PATIENCE, cache.putAsync(key, stale, brief)::isDone);
+    world.within(TIME_TO_LIVE.multipliedBy(2), () -> false);
+    // A cache in use already has the tag timestamps, which then age during the load.
+    world.within(PATIENCE, cache.lookupAsync(key)::isDone);
+
+    CompletableFuture<@Nullable String> load = new CompletableFuture<>();
+    CompletableFuture<String> answer =
+        cache
+            .getAsync(key, loaderOf(load), options.allowStale())
+            .handle((value, error) -> String.valueOf(error == null ? value : error));
+    world.within(cache.configuration().failSafeFor().dividedBy(2), () -> false);
+    load.completeExceptionally(new IllegalStateException("no source"));
+    world.within(PATIENCE, answer::isDone);
+
+    String got = answer.getNow("no answer");
+    if (!got.equals(stale)) {
+      world.violate(Invariant.I33, "a failed load gave " + got + " instead of " + stale);
+    }
+  }
+
+  private static AsyncLoader<String, String> loaderOf(CompletableFuture<@Nullable String> load) {
+    return (key, context) -> load;
+  }
+}
