@@ -44,9 +44,10 @@ final class FailSafeRule {
     world.within(PATIENCE, cache.lookupAsync(key)::isDone);
 
     CompletableFuture<@Nullable String> load = new CompletableFuture<>();
+    AsyncLoader<String, String> loader = (loadedKey, context) -> load;
     CompletableFuture<String> answer =
         cache
-            .getAsync(key, loaderOf(load), options.allowStale())
+            .getAsync(key, loader, options.allowStale())
             .handle((value, error) -> String.valueOf(error == null ? value : error));
     world.within(cache.configuration().failSafeFor().dividedBy(2), () -> false);
     load.completeExceptionally(new IllegalStateException("no source"));
@@ -56,9 +57,5 @@ final class FailSafeRule {
     if (!got.equals(stale)) {
       world.violate(Invariant.I33, "a failed load gave " + got + " instead of " + stale);
     }
-  }
-
-  private static AsyncLoader<String, String> loaderOf(CompletableFuture<@Nullable String> load) {
-    return (key, context) -> load;
   }
 }

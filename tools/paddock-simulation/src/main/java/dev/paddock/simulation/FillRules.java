@@ -43,6 +43,10 @@ final class FillRules {
   private String lastEpoch = "";
 
   private @Nullable String holder;
+
+  /** The owner of a lease that a rollback restored, until the next grant. */
+  private @Nullable String restoredHolder;
+
   private long deadlineMillis;
   private long lengthMillis;
   private @Nullable String degradedOwner;
@@ -99,6 +103,7 @@ final class FillRules {
   /** The server lost keys, or got older ones back. */
   void forgot() {
     holder = null;
+    restoredHolder = null;
     degradedOwner = null;
     coolDownUntil = 0;
     holdOffUntil = 0;
@@ -118,6 +123,7 @@ final class FillRules {
     KeyState now = server.state(record);
     if (now != null && now.string() != null && now.string().length() > 113) {
       recordEndsMillis = server.clockMillis() + now.ttlMillis();
+      restoredHolder = owner(now);
     }
   }
 
@@ -288,6 +294,7 @@ final class FillRules {
     lastEpoch = words.get(3);
     granted++;
     holder = owner;
+    restoredHolder = null;
     degradedOwner = null;
     coolDownUntil = 0;
     lengthMillis = Long.parseLong(Texts.arg(request, 1));
@@ -355,8 +362,8 @@ final class FillRules {
             "FILL replaced seq " + before.seq() + " by " + after.seq() + " of the same epoch");
       }
     }
-    // After a rollback only the record says who holds the lease.
-    boolean held = owner.equals(holder) || (holder == null && owner.equals(owner(recordBefore)));
+    boolean held =
+        owner.equals(holder) || (owner.equals(restoredHolder) && owner.equals(owner(recordBefore)));
     if (held && !owner(recordAfter).equals(owner)) {
       // Freed with whatever outcome: the epoch ends with its record.
       holder = null;
