@@ -13,8 +13,6 @@ import static org.assertj.core.api.InstanceOfAssertFactories.BYTE_ARRAY;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.springframework.data.redis.cache.RedisCacheWriter.nonLockingRedisCacheWriter;
 
-import dev.paddock.CacheEvent;
-import dev.paddock.PaddockListener;
 import dev.paddock.internal.async.Completions;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.Library.Shape;
@@ -34,12 +32,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.interceptor.CacheErrorHandler;
@@ -309,39 +304,19 @@ final class AdoptedOutageIT {
 
   @Tag("ci")
   @Test
-  void pausedWrites_doNotCostAMissTheCommandTimeout() {
+  void pausedWrites_costAMissTheCommandTimeout_andItsValueIsStoredAfterwards() {
     assumeBackgroundWrites();
-    List<CacheEvent> events = new CopyOnWriteArrayList<>();
     Instance app =
-        start(
-            context -> context.registerBean(PaddockListener.class, () -> events::add),
-            "paddock.command-timeout=5s");
+        start(context -> {}, "paddock.command-timeout=1s", "spring.data.redis.timeout=10m");
     cache(app, Shape.PLAIN, "1");
-    redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
+    redis.console().command("CLIENT", "PAUSE", "600000", "WRITE");
     try {
       assertThat(app.library.find("2", () -> "loaded")).isEqualTo("loaded");
-      assertThat(events).noneMatch(CacheEvent.StoreFailed.class::isInstance);
     } finally {
       redis.console().command("CLIENT", "UNPAUSE");
     }
-    eventually(() -> app.cache("books").get("2") != null);
-  }
 
-  @Tag("ci")
-  @Test
-  @ExtendWith(OutputCaptureExtension.class)
-  void pausedWrites_areLoggedOnce(CapturedOutput output) {
-    assumeBackgroundWrites();
-    Instance app = start(context -> {}, "paddock.command-timeout=5s");
-    cache(app, Shape.PLAIN, "1");
-    redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
-    try {
-      app.library.find("2", () -> "loaded");
-      app.library.find("3", () -> "loaded");
-    } finally {
-      redis.console().command("CLIENT", "UNPAUSE");
-    }
-    assertThat(output).containsOnlyOnce("holds writes back");
+    eventually(() -> app.cache("books").get("2") != null);
   }
 
   @Tag("ci")

@@ -58,22 +58,18 @@ final class LostReplyIT implements NettyCustomizer {
     }
   }
 
-  private static LettuceConnectionFactory factory(
-      int port, ClientResources resources, Duration timeout) {
+  private static LettuceConnectionFactory factory(int port, ClientResources resources) {
     TimeoutOptions none = TimeoutOptions.builder().timeoutCommands(false).build();
     return new LettuceConnectionFactory(
         new RedisStandaloneConfiguration("127.0.0.1", port),
         LettuceClientConfiguration.builder()
             .clientResources(resources)
             .clientOptions(ClientOptions.builder().timeoutOptions(none).build())
-            .commandTimeout(timeout)
+            .commandTimeout(Duration.ofSeconds(1))
             .build());
   }
 
-  private void run(
-      Duration clientTimeout,
-      String commandTimeout,
-      BiConsumer<RedisServerProcess, Instance> test) {
+  private void run(BiConsumer<RedisServerProcess, Instance> test) {
     assumeTrue(
         SpringInternals.writesInBackground(
             nonLockingRedisCacheWriter(new LettuceConnectionFactory())));
@@ -84,10 +80,9 @@ final class LostReplyIT implements NettyCustomizer {
                 redis.port(),
                 beans ->
                     beans.registerBean(
-                        LettuceConnectionFactory.class,
-                        () -> factory(redis.port(), resources, clientTimeout)),
+                        LettuceConnectionFactory.class, () -> factory(redis.port(), resources)),
                 Instance.ADOPTED,
-                "paddock.command-timeout=" + commandTimeout)) {
+                "spring.cache.redis.time-to-live=1h")) {
       test.accept(redis, app);
       assertThat(lost).hasValue(null);
     } finally {
@@ -99,8 +94,6 @@ final class LostReplyIT implements NettyCustomizer {
   @ValueSource(strings = {"UNLINK", "SET"})
   void writeWhoseReplyNeverComes_isReplayedAsAnEviction(String command) {
     run(
-        Duration.ofSeconds(1),
-        "1m",
         (redis, app) -> {
           redis.console().command("SET", "books::1", "old");
           lost.set(command);
@@ -113,11 +106,10 @@ final class LostReplyIT implements NettyCustomizer {
         });
   }
 
+  /** The TTL is below the fixture's {@code max-load-time}, so the put revokes first. */
   @Test
-  void putWhoseRevocationGetsNoReply_isSentAlthoughNoCommandFollows() {
+  void putWhoseRevocationGetsNoReply_isSentAfterTheClientsTimeout() {
     run(
-        Duration.ofMinutes(5),
-        "300ms",
         (redis, app) -> {
           app.library.save("1", "first");
           eventually(() -> redis.console().command("EXISTS", "books::1").equals(1L));

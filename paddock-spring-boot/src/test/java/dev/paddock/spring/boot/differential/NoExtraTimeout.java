@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * While Redis stalls, no call pays more timeouts than such a call does without Paddock.
+ * While Redis stalls, no call pays more timeouts than such a call does without Paddock. At the
+ * beginning of a stall, it may pay one more.
  *
  * <p>This is the one rule that reads a real clock. A slow machine can break it, so a finding counts
  * only if it returns with a much longer timeout.
@@ -27,8 +28,9 @@ final class NoExtraTimeout {
     if (!control.application.impatient()) {
       return suspects;
     }
-    Duration margin = timeout.multipliedBy(3).dividedBy(4);
     for (Call call : stalled(adopted)) {
+      Duration allowed = beginsOutage(adopted, call, timeout) ? timeout : Duration.ZERO;
+      Duration margin = allowed.plus(timeout.multipliedBy(3).dividedBy(4));
       stalled(control).stream()
           .filter(plain -> plain.action.cache().equals(call.action.cache()))
           .filter(plain -> plain.is(call.action.kind()))
@@ -45,6 +47,20 @@ final class NoExtraTimeout {
                               call, call.took.toMillis(), longest.toMillis(), timeout.toMillis())));
     }
     return suspects;
+  }
+
+  /** Whether a call started before any call of its instance had timed out in the same stall. */
+  private static boolean beginsOutage(History history, Call call, Duration timeout) {
+    long since =
+        history.outages.stream()
+            .filter(outage -> outage.overlaps(call.start, call.start))
+            .mapToLong(Outage::start)
+            .min()
+            .orElseThrow();
+    return history.calls.stream()
+        .filter(other -> other.step.instance() == call.step.instance())
+        .filter(other -> since < other.start && other.end < call.start)
+        .noneMatch(other -> other.took.compareTo(timeout) >= 0);
   }
 
   private static List<Call> stalled(History history) {

@@ -57,7 +57,7 @@ public final class FactoryTransport implements RedisTransport {
   private final boolean avoidsReplicas;
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
-    this(new FactoryRoute(factory, true), true);
+    this(FactoryRoute.following(factory, true), true);
     route.enableSubscriptions(environment);
   }
 

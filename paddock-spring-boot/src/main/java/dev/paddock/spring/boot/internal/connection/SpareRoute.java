@@ -20,7 +20,7 @@ public final class SpareRoute implements AutoCloseable {
 
   private SpareRoute(SpareConnection connection) {
     this.connection = connection;
-    this.route = new FactoryRoute(connection, false);
+    this.route = FactoryRoute.following(connection, false);
   }
 
   /** Returns a route that connects with its first command, or null if the factory has none. */

@@ -215,10 +215,7 @@ public final class Adoption implements AutoCloseable {
     AdoptedStore store = known(factory);
     FactoryRoute route =
         store == null
-            ? new FactoryRoute(
-                factory,
-                interception.isPlain(factory, INDIRECT),
-                AdoptedStore.commandTimeout(properties))
+            ? new FactoryRoute(factory, interception.isPlain(factory, INDIRECT))
             : store.route();
     if (background) {
       route.followBackgroundWrites();
