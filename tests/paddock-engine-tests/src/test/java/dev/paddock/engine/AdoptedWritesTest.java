@@ -457,7 +457,7 @@ final class AdoptedWritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void evictionAcrossSlots_revokesTheOtherRouteFirst(boolean knownCluster) {
+  void evictionAcrossSlots_revokesTheOtherRouteWithoutWaiting(boolean knownCluster) {
     redis = new Connection(knownCluster);
     redis.refusal = keys -> keys.size() > 2 ? "CROSSSLOT Keys don't hash to the same slot" : "";
     set(K, "old");
@@ -468,8 +468,6 @@ final class AdoptedWritesTest {
 
     a.writes.evict(eviction(K));
 
-    assertThat(redis.deletes).containsExactly(List.of(lease(SIGNALLED)));
-    redis.release();
     assertThat(redis.deletes).containsExactly(List.of(lease(SIGNALLED)), List.of(lease(K), K));
   }
 

@@ -149,7 +149,7 @@ public final class FactoryTransport implements RedisTransport {
 
   @Override
   public long silentNanos(byte[] key) {
-    return route.silentNanos();
+    return route.silentNanos(key);
   }
 
   @Override

@@ -68,7 +68,7 @@ public final class AdoptedStore {
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
     this.protection = protection;
-    this.server = new RedisDeleter.Server(cluster);
+    this.server = route.server();
     BackgroundStoreFactory store =
         (environment, options) -> {
           route.enableSubscriptions(environment);

@@ -28,10 +28,15 @@ public class KeyDeleter extends RedisDeleter {
     return FactoryRoute.isOutage(failure);
   }
 
+  /** On the signalled route, only the application knows the shard of a value. */
+  protected final boolean isOffShard(byte[] key) {
+    return isDirect() ? route.server().isOffShard(key) : !route.server().joinsSlots();
+  }
+
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
-    return route.<@Nullable Long>send(
-        null,
+    return route.<@Nullable Long>sendUnordered(
+        isOffShard(keys[0]),
         connection -> connection.keyCommands().del(keys),
         () -> connection -> connection.keyCommands().mUnlink(List.of(FactoryTransport.wrap(keys))));
   }
@@ -39,8 +44,8 @@ public class KeyDeleter extends RedisDeleter {
   @Override
   protected CompletionStage<?> eval(byte[] script, byte[] key, byte[]... args) {
     byte[][] all = FactoryTransport.concat(new byte[][] {key}, args);
-    return route.<@Nullable Object>send(
-        null,
+    return route.<@Nullable Object>sendUnordered(
+        isOffShard(key),
         connection -> connection.scriptingCommands().eval(script, ReturnType.VALUE, 1, all),
         () ->
             connection ->

@@ -57,7 +57,9 @@ class TemplateDeleter extends KeyDeleter {
 
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
-    if (!Thread.currentThread().equals(collector)) {
+    // A cluster client may split a joint command by key, and delete a value before its lease.
+    boolean alone = isOffShard(keys[0]) || (keys.length > 1 && !route.server().joinsSlots());
+    if (alone || !Thread.currentThread().equals(collector)) {
       return super.del(keys);
     }
     collected.addAll(List.of(keys));

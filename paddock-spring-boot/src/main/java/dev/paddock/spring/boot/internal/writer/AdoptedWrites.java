@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes the application's puts and evictions to the engine's order of writes. */
 public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
-  /** How long a caller waits for the pool, on which a custom factory's revocations run. */
+  /**
+   * How long a caller waits for the pool, on which revocations run that may reach another server
+   * than the write.
+   */
   private static final Duration REVOKE_WAIT = Duration.ofSeconds(1);
 
   private static final Duration SCAN_WAIT = Duration.ofMinutes(1);
@@ -49,10 +52,11 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       if (route.isPlain() || patience.equals(REVOKE_WAIT) || route.answersWithin(REVOKE_WAIT)) {
         Workers.awaitQuietly(started, patience);
       }
-      if (route.isPlain() || !started.isCompletedExceptionally()) {
+      boolean sameServer = writer.isDirect() || (route.isPlain() && route.server().joinsSlots());
+      if (sameServer || !started.isCompletedExceptionally()) {
         return started;
       }
-      // The factory may give the pool's threads another server than this one, or none.
+      // The lease may be on another shard, or the factory may route the pool's threads elsewhere.
       writer.warnOfFailedRevocation();
       return completedFuture(true);
     }

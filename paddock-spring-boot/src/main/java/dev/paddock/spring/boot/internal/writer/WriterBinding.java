@@ -95,8 +95,8 @@ public final class WriterBinding {
     if (!siblings.warned.getAndSet(true)) {
       Logs.of(WriterBinding.class)
           .warn(
-              "Paddock could not revoke a lease through a custom connection factory, which may need"
-                  + " the caller's thread. Such writes go ahead, but do not stop the loads in"
+              "Paddock could not revoke a lease. Its shard may be down, or a custom connection factory"
+                  + " may need the caller's thread. Such writes go ahead, but do not stop the loads in"
                   + " progress.");
     }
   }
