@@ -37,7 +37,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One load of one key in this process, shared by the callers that may share it. */
@@ -258,6 +257,11 @@ public final class Flight<K, V> {
               }
             }
             case QUEUED, LOADING -> {
+              if (wouldWaitInVain(call)) {
+                table.remove(key, this);
+                table.reads.startOver(List.of(call));
+                return;
+              }
               addLate(call);
               requireNonNull(permits).join(call);
               hedging.watchFor(call);
@@ -279,6 +283,23 @@ public final class Flight<K, V> {
             }
           }
         });
+  }
+
+  /**
+   * Without a lease there is no fill, which alone could prove a result current for a late claim.
+   */
+  private boolean wouldWaitInVain(Call<K, V> call) {
+    return state == State.LOADING
+        && lease == null
+        && call instanceof ClaimCall
+        && !needsNoProof(call, requireNonNull(attempt));
+  }
+
+  /** A call that has moved here from another flight may be older than this load. */
+  private boolean needsNoProof(Call<K, V> call, LoadAttempt<K, V> load) {
+    return call.startNanos - load.startNanos < 0
+        || call.inProcess
+        || (localOnly && call.storeFailed && load.isCurrent());
   }
 
   /** A look has just found nothing. Called before anybody can find the flight. */
@@ -1124,8 +1145,11 @@ public final class Flight<K, V> {
                       load.keepForOutage();
                     }
                     hedging.loaded(load, outcome);
-                    settle(
-                        load, FillWriter.isProof(outcome) && load.mayShare(fill, requests.markers));
+                    // An adopted fill finds the store full only after all of its checks.
+                    boolean proven =
+                        FillWriter.isProof(outcome)
+                            || (outcome == FillOutcome.REFUSED && sponsor instanceof ClaimCall);
+                    settle(load, proven && load.mayShare(fill, requests.markers));
                     load.settled.complete(outcome);
                   }));
       return true;
@@ -1261,18 +1285,12 @@ public final class Flight<K, V> {
     lease = null;
     List<Call<K, V>> served = new ArrayList<>(callers.covered());
     List<Call<K, V>> again = new ArrayList<>();
-    // A call that has moved here from another flight may be older than this load.
-    Predicate<Call<K, V>> current =
-        call ->
-            call.startNanos - load.startNanos < 0
-                || call.inProcess
-                || (localOnly && call.storeFailed && load.isCurrent());
     for (Call<K, V> call : callers.late()) {
       boolean shares =
-          (proven && call.beforeFill) || current.test(call) || !load.isSharedWith(call);
+          (proven && call.beforeFill) || needsNoProof(call, load) || !load.isSharedWith(call);
       (shares ? served : again).add(call);
     }
-    List<Call<K, V>> former = hedging.formerWaiters(call -> proven || current.test(call));
+    List<Call<K, V>> former = hedging.formerWaiters(call -> proven || needsNoProof(call, load));
     finish();
     for (Call<K, V> call : served) {
       deliver(load, call);

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An adopted cache whose application cannot read from Redis. */
 final class AdoptedOutageTest {
@@ -119,6 +121,32 @@ final class AdoptedOutageTest {
   void callerWhoseReadWorked_getsALeaseBesideTheInProcessLoad() {
     a.granted(claimInProcess());
     assertThat(a.fill(a.grant("k"), "v")).isEqualTo(Grant.Fill.STORED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void callerThatArrivesDuringALoadWithoutALease_doesNotWaitForIt(boolean full) {
+    fleet.redis.setOutOfMemory(full);
+    fleet.redis.setInterceptor(request -> full ? RequestFate.DELIVERED : RequestFate.NOT_SENT);
+    Grant first = a.grant("k");
+    fleet.advance(ofMillis(10));
+
+    Claim later = a.claim("k");
+    fleet.advance(ofMillis(10));
+
+    assertThat(later.answer()).isCompletedWithValueMatching(Grant.class::isInstance);
+    assertThat(a.fill(first, "v")).isEqualTo(Grant.Fill.UNPROTECTED);
+  }
+
+  @Test
+  void waiter_getsAValueThatAFullRedisHasRefused() {
+    Grant load = a.grant("k");
+    fleet.advance(ofMillis(10));
+    Claim waiter = a.claim("k");
+    fleet.redis.setOutOfMemory(true);
+
+    assertThat(a.fill(load, "v")).isEqualTo(Grant.Fill.FAILED);
+    assertThat(a.value(waiter)).isEqualTo("v");
   }
 
   @Test

@@ -392,9 +392,10 @@ final class WaitingRuleTest {
   void loadsThatBeganInAStall_rejoinTheFleetBeforeTheyAreHedged() {
     start(4);
     takes = ofSeconds(3);
-    fleet.redis.setInterceptor(request -> RequestFate.BROKEN_BEFORE);
+    fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
     herd(40);
-    fleet.advance(ofMillis(500));
+    // The loads begin after the command timeout.
+    fleet.advance(ofMillis(1_500));
     fleet.redis.setInterceptor(request -> RequestFate.DELIVERED);
     assertThat(loads).isEqualTo(4);
 
