@@ -104,7 +104,8 @@ public interface CacheAside<K, V> {
   /**
    * Stores a value as {@code SET} does, and stops loads in progress from overwriting it.
    *
-   * <p>If Redis fails, this method throws, and Paddock removes the old value once Redis is back.
+   * <p>If Redis fails, this method throws, and Paddock removes the old value once Redis is back, as
+   * after a failed {@link #delete}.
    *
    * @param timeToLive at least 1 ms
    * @throws NullPointerException if an argument is null. Null values are never stored; use {@link
@@ -121,7 +122,9 @@ public interface CacheAside<K, V> {
    * plain {@code DEL} cannot stop them.
    *
    * <p>If Redis fails, this method throws, and Paddock deletes the key once Redis is back. The
-   * exception is a {@link StoreException}, or in Spring that of the template.
+   * exception is a {@link StoreException}, or in Spring that of the template. That replay spares a
+   * later {@code put} of this cache-aside, but can remove what other code, such as a template, has
+   * written to the key since.
    */
   void delete(K key);
 
@@ -137,6 +140,10 @@ public interface CacheAside<K, V> {
    * Like {@link #delete} for all keys that match a pattern, including those that are missing
    * because they are being loaded. It scans the whole database in batches, and leaves Paddock's own
    * {@code pdk:} keys alone.
+   *
+   * <p>If Redis fails, this method throws, and some keys may remain. Paddock repeats the delete
+   * only with {@code returnWhenQueued}, because that also removes matching keys that other code has
+   * written since.
    *
    * @param pattern a Redis glob pattern, such as {@code user:*}. It is serialized as a key is
    * @throws UnsupportedOperationException by default

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class Ledger {
   private static final int MAX_CLEARS = 1_000;
   private static final int MAX_SPARED = 100_000;
+  private static final CompletableFuture<Boolean> IDLE = completedFuture(true);
 
   /** What to do with a write's next command. */
   sealed interface Turn {
@@ -164,7 +165,8 @@ final class Ledger {
 
   /** Whether the application takes a key for cleared, although the store has not confirmed it. */
   private boolean isCleared(KeyRange key) {
-    return clears.stream().anyMatch(clear -> clear.guardsReads() && clear.covers(key));
+    return !clears.isEmpty()
+        && clears.stream().anyMatch(clear -> clear.guardsReads() && clear.covers(key));
   }
 
   /** A clear that can no longer tell later writes from old values gives up, as Spring's would. */
@@ -258,14 +260,15 @@ final class Ledger {
   /** Completes when the background commands that are changing a key's value have ended. */
   CompletableFuture<?> busy(KeyRange key) {
     return locked(
-        () ->
-            CompletableFuture.allOf(
-                Stream.concat(
-                        Stream.ofNullable(sending.get(key)),
-                        clears.stream()
-                            .filter(clear -> clear.batch.test(key))
-                            .map(clear -> clear.batchEnded))
-                    .toArray(CompletableFuture[]::new)));
+        () -> {
+          CompletableFuture<?> busy = sending.getOrDefault(key, IDLE);
+          for (Clear clear : clears) {
+            if (clear.batch.test(key)) {
+              busy = CompletableFuture.allOf(busy, clear.batchEnded);
+            }
+          }
+          return busy;
+        });
   }
 
   void succeeded(KeyWrite write) {

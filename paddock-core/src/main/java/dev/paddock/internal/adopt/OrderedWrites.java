@@ -18,6 +18,7 @@ import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.load.CacheParts;
 import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.GrantedLoad;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -49,14 +50,33 @@ final class OrderedWrites implements Writes {
   private final Ledger ledger;
   private final Revocations revocations;
 
+  /** A load that has exceeded {@code maxLoadTime} can still store its result for a while. */
+  private final Duration longestLoad;
+
   OrderedWrites(CacheParts<?, ?> cache, FlightTable<?, ?> flights, Executor executor) {
     this.cache = cache;
     this.executor = executor;
+    this.longestLoad = cache.config().maxLoadTime().multipliedBy(2);
     this.ledger = new Ledger(cache, this::replay);
     this.revocations = new Revocations(cache, flights, ledger);
   }
 
   // ---------------------------------------------------------------- writes by the caller
+
+  @Override
+  public boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
+    boolean shortLived =
+        timeToLive != null
+            && timeToLive.compareTo(Duration.ZERO) > 0
+            && timeToLive.compareTo(longestLoad) < 0;
+    return shortLived || !own.isEmpty() || deleter.hasSignalledLoads();
+  }
+
+  @Override
+  public void detach(KeyRange key) {
+    revocations.detachInProcess(key);
+    revocations.detach(key);
+  }
 
   @Override
   public Write begin(Change change) {
@@ -80,8 +100,7 @@ final class OrderedWrites implements Writes {
       }
     } catch (Throwable e) {
       if (e instanceof UnsupportedOperationException || !sender.allowsReplay()) {
-        // A replay would fail too, or reach another database.
-        write.succeeded();
+        write.abandoned();
       } else if (write.failed(e) && quiet) {
         return null;
       }
@@ -121,7 +140,8 @@ final class OrderedWrites implements Writes {
 
     @Override
     public CompletableFuture<?> turn() {
-      return new Attempt(cache.engine(), ledger.busy(write.key)).settled();
+      CompletableFuture<?> busy = ledger.busy(write.key);
+      return busy.isDone() ? busy : new Attempt(cache.engine(), busy).settled();
     }
 
     @Override
@@ -182,6 +202,12 @@ final class OrderedWrites implements Writes {
     }
 
     @Override
+    public void abandoned() {
+      ledger.forget(clear);
+      clear.attempt.complete(false);
+    }
+
+    @Override
     public boolean failed(Throwable failure) {
       return ended(clear, failure);
     }
@@ -236,9 +262,13 @@ final class OrderedWrites implements Writes {
   }
 
   private void startEviction(KeyWrite write, List<Grant> own) {
+    startEviction(write, write.deleter, own);
+  }
+
+  private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
     start(
         write,
-        new Change(write.key, null, write.deleter, own),
+        new Change(write.key, null, revoker, own),
         () -> write.deleter.delete(write.key.bytes(), write.digest));
   }
 
@@ -382,14 +412,14 @@ final class OrderedWrites implements Writes {
     if (write == null || ledger.locked(() -> write.guard == Guard.NONE)) {
       return fence;
     }
-    Attempt attempt = retry(write);
+    Attempt attempt = retry(write, write.deleter);
     return fence == null ? attempt : attempt.and(fence);
   }
 
   /** Returns a write's attempt, after starting another if the last one failed. */
-  private Attempt retry(KeyWrite write) {
+  private Attempt retry(KeyWrite write, Deleter revoker) {
     if (ledger.restart(write)) {
-      startEviction(write, List.of());
+      startEviction(write, revoker, List.of());
     }
     // A reader that outwaits a slow put gets what the store has, as it would without Paddock.
     return ledger.locked(
@@ -404,7 +434,7 @@ final class OrderedWrites implements Writes {
       attempt = replayClear(range);
     } else {
       KeyWrite write = ledger.latest(range);
-      attempt = write == null ? DONE : retry(write).outcome();
+      attempt = write == null ? DONE : retry(write, write.deleter.forReplay()).outcome();
     }
     // The ledger dequeues what succeeds. Whatever is still there has to be tried again.
     return attempt.thenCompose(

@@ -76,6 +76,9 @@ final class Revocations {
    * that: its retries go on throughout an outage, and say nothing new about the source.
    */
   void detachInProcess(KeyRange changed) {
+    if (flights.inProcessKeys().isEmpty()) {
+      return;
+    }
     if (changed.isPattern()) {
       Predicate<KeyRange> matcher = changed.matcher();
       flights.inProcessKeys().removeIf(key -> matcher.test(range(key).onRouteOf(changed)));
@@ -123,6 +126,10 @@ final class Revocations {
 
   /** Fences the loads of one key. */
   CompletableFuture<?> revoke(Change change) {
+    if (!change.revokes()) {
+      detach(change.range());
+      return CompletableFuture.completedFuture(true);
+    }
     return revoke(List.of(change.range()), change.value(), change.deleter(), change.own());
   }
 
@@ -156,9 +163,12 @@ final class Revocations {
   }
 
   CompletableFuture<?> evict(Change change) {
-    return detaching(
-        () -> bothRoutes(change.range()).forEach(key -> flights.detach(ledger.shown(key))),
-        () -> change.deleter().evict(change.range()));
+    return detaching(() -> detach(change.range()), () -> change.deleter().evict(change.range()));
+  }
+
+  void detach(KeyRange key) {
+    flights.detach(ledger.shown(key));
+    flights.detach(ledger.shown(key.twin()));
   }
 
   /** A load that begins while the command is on its way may have lost its lease too. */

@@ -33,7 +33,7 @@ final class BatchDelete<V> {
     boolean replayed = first.hasEngine();
     if (replayed) {
       keys.forEach(key -> OpenLoad.onChange(key.id()));
-      replayed = !first.writesByHand(keys.stream().map(BatchDelete::range).toList());
+      replayed = !first.writesByHand(keys.stream().map(BatchDelete::range).toList(), true);
     }
     for (int from = 0; from < keys.size(); from += BATCH) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));

@@ -40,6 +40,18 @@ public interface Deleter {
    */
   boolean isDirect();
 
+  /** Whether this process has loads on the signalled route, whose fills do not see the values. */
+  default boolean hasSignalledLoads() {
+    return !isDirect();
+  }
+
+  /**
+   * Returns what revokes for a replay, whose shard may still be down, without holding up others.
+   */
+  default Deleter forReplay() {
+    return this;
+  }
+
   /** Deletes the lease records of some keys, in one command if possible. */
   default CompletionStage<?> revoke(List<KeyRange> keys) {
     return CompletableFuture.completedFuture(true);

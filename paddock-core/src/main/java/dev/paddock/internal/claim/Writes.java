@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.claim;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,9 +21,15 @@ public interface Writes {
    * A put, or an eviction if it has no value.
    *
    * @param own the loads that are making this change themselves, which it does not fence
+   * @param revokes false for a put whose value stops the loads in progress; see {@link #putRevokes}
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  record Change(KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> own) {}
+  record Change(
+      KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> own, boolean revokes) {
+    public Change(KeyRange range, byte @Nullable [] value, Deleter deleter, List<Grant> own) {
+      this(range, value, deleter, own, true);
+    }
+  }
 
   /** The steps of {@link #run}, for a caller that cannot block. */
   interface Write {
@@ -36,6 +43,11 @@ public interface Writes {
     CompletableFuture<?> remove();
 
     void succeeded();
+
+    /** Ends a change that has failed and must not be replayed. */
+    default void abandoned() {
+      succeeded();
+    }
 
     /** Returns whether the change will be replayed. */
     boolean failed(Throwable failure);
@@ -54,7 +66,7 @@ public interface Writes {
       turn.join();
     }
 
-    /** Whether another thread could repeat a change that has failed on this one. */
+    /** Whether a change that has failed on this thread may be repeated later, on another. */
     default boolean allowsReplay() {
       return true;
     }
@@ -79,8 +91,23 @@ public interface Writes {
   /** Whether a background put within a range is unconfirmed, so that a write could overtake it. */
   boolean hasBackgroundPut(KeyRange range);
 
-  /** Whether a background or failed write could still replace or remove a key's value. */
+  /**
+   * Whether a background or failed write could still replace or remove a key's value. It spares
+   * only the puts that it knows of, so a put must then pass through here even while protection is
+   * off.
+   */
   boolean mayChange(KeyRange key);
+
+  /**
+   * Whether a put has to revoke leases. It need not if its value outlives the loads in progress,
+   * because their fills find that value and give up.
+   *
+   * @param timeToLive null, zero or negative for no expiry
+   */
+  boolean putRevokes(@Nullable Duration timeToLive, Deleter deleter, List<Grant> own);
+
+  /** Keeps later callers of this process from sharing a key's loads in progress. Sends nothing. */
+  void detach(KeyRange key);
 
   Write begin(Change change);
 

@@ -385,26 +385,6 @@ final class CacheAsideIT {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"lettuce", "jedis"})
-  void put_revokesTheLeasesOfBothRoutes_inItsOnlyCommand(String client) {
-    try (Instance app =
-        new Instance(server.port(), Instance.ADOPTED, "spring.data.redis.client-type=" + client)) {
-      CacheAside<String, String> aside = strings(app);
-      aside.get("connect", () -> null);
-      redis.command("FLUSHALL");
-      leasesOnBothRoutes("k");
-      redis.command("CONFIG", "RESETSTAT");
-
-      aside.put("k", "v", TTL);
-
-      assertThat(contents()).last().isEqualTo("v".getBytes(UTF_8));
-      // The server also counts the commands inside the script.
-      assertThat(new String((byte[]) redis.command("INFO", "commandstats"), UTF_8))
-          .contains("cmdstat_eval:calls=1,", "cmdstat_set:calls=1,", "cmdstat_del:calls=1,");
-    }
-  }
-
   @Test
   void transactionThatDeletedAKey_takesNoStoredValue_afterItsMiss() {
     RedisTemplate<String, Object> template = new RedisTemplate<>();
@@ -471,15 +451,14 @@ final class CacheAsideIT {
   }
 
   @Test
-  void failedDeleteAllAndDeleteMatching_hideTheOldValues_andAreReplayed() {
+  void failedDeleteAll_hidesTheOldValues_andIsReplayed() {
     CacheAside<String, String> aside = strings(lettuce);
     List<String> many = IntStream.range(0, 300).mapToObj(id -> "user:" + id).toList();
-    List.of("user:0", "user:299", "b:1").forEach(key -> aside.put(key, "old"));
+    List.of("user:0", "user:299").forEach(key -> aside.put(key, "old"));
     redis.command("CONFIG", "SET", "min-replicas-to-write", "1");
     try {
       assertThatThrownBy(() -> aside.deleteAll(many)).isInstanceOf(DataAccessException.class);
-      assertThatThrownBy(() -> aside.deleteMatching("b:*")).isInstanceOf(DataAccessException.class);
-      assertThat(keys()).allMatch(key -> "new".equals(aside.get(key, TTL, () -> "new"))).hasSize(3);
+      assertThat(keys()).allMatch(key -> "new".equals(aside.get(key, TTL, () -> "new"))).hasSize(2);
     } finally {
       redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
     }
@@ -883,11 +862,9 @@ final class CacheAsideIT {
             Instance.ADOPTED,
             "spring.data.redis.username=unscripted",
             "spring.data.redis.password=secret")) {
-      for (String value : List.of("refused", "not tried")) {
-        leasesOnBothRoutes("k");
-        strings(app).put("k", value, TTL);
-        assertThat(contents()).last().isEqualTo(value.getBytes(UTF_8));
-      }
+      leasesOnBothRoutes("k");
+      strings(app).put("k", "v", TTL);
+      assertThat(contents()).last().isEqualTo("v".getBytes(UTF_8));
     }
   }
 

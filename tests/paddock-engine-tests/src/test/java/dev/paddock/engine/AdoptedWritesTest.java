@@ -446,6 +446,41 @@ final class AdoptedWritesTest {
     assertThat(redis.deletes).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"PT59S, 1", "PT1M, 0", "PT0S, 0", "PT-1S, 0", ", 0"})
+  void put_revokesOnlyIfALoadMayOutliveIt_andStopsThatLoadEitherWay(Duration ttl, int commands) {
+    AdoptedNode b = new AdoptedNode(fleet, "b", builder -> builder);
+    Grant load = b.grant(K);
+    boolean revokes = a.writes.putRevokes(ttl, redis, List.of());
+
+    a.writes.put(
+        new Writes.Change(range(K), bytes("new"), redis, List.of(), revokes),
+        () -> completedFuture(fleet.redis.command("SET", K, "new")));
+
+    assertThat(redis.deletes).hasSize(commands);
+    assertThat(b.fill(load, "old")).isEqualTo(Fill.REFUSED);
+    assertThat(stored(K)).isEqualTo("new");
+  }
+
+  @Test
+  void putWithoutExpiry_revokesInsideALoader_andOnTheSignalledRoute() {
+    assertThat(a.writes.putRevokes(null, redis, List.of(a.grant(K)))).isTrue();
+    redis.direct = false;
+    assertThat(a.writes.putRevokes(null, redis, List.of())).isTrue();
+  }
+
+  @Test
+  void putThatRevokesNothing_stillStopsALoadWithoutALease() {
+    fleet.redis.setOutOfMemory(true);
+    Grant load = a.grant(K);
+
+    a.writes.put(
+        new Writes.Change(range(K), bytes("new"), redis, List.of(), false),
+        () -> completedFuture(true));
+
+    assertThat(a.fill(load, "old")).isEqualTo(Fill.REFUSED);
+  }
+
   @Test
   void eviction_isOneCommand() {
     a.writes.evict(eviction(K));

@@ -304,8 +304,9 @@ final class ClaimApp {
   }
 
   private Writes.Change change(KeyRange range, byte @Nullable [] value, @Nullable Load own) {
-    return new Writes.Change(
-        range, value, redis, own == null ? List.of() : List.of(own.open.grant()));
+    List<Grant> grants = own == null ? List.of() : List.of(own.open.grant());
+    boolean revokes = value == null || writes.putRevokes(world.ttl, redis, grants);
+    return new Writes.Change(range, value, redis, grants, revokes);
   }
 
   private CompletableFuture<Boolean> inOrder(

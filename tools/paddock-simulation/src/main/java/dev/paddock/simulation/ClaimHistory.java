@@ -7,6 +7,7 @@ package dev.paddock.simulation;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.KeyRange;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -75,6 +76,7 @@ final class ClaimHistory {
     final int version;
     final @Nullable Write put;
     final long begun = tick();
+    final long begunMillis = world.server().clockMillis();
     final String text;
 
     /** When a fill first stored it. */
@@ -86,8 +88,11 @@ final class ClaimHistory {
     /** It was loaded to replace a value that was still stored. */
     boolean refresh;
 
-    /** A put fences a load only for as long as its value is stored, and this load outlasted one. */
+    /** A put was stored during this load. */
     boolean outlastedPut;
+
+    /** No put has to stop this load: it ran for too long, or a value was deleted meanwhile. */
+    boolean escapesPuts;
 
     private Value(Pod pod, String key, @Nullable Write put) {
       this.pod = pod;
@@ -102,6 +107,7 @@ final class ClaimHistory {
   private final Map<String, Integer> versions = new HashMap<>();
   private final Map<String, Value> values = new HashMap<>();
   private final Map<String, Long> lastPutStored = new HashMap<>();
+  private final Map<String, Long> lastDeleted = new HashMap<>();
   private final List<Write> writes = new ArrayList<>();
   private long ticks;
 
@@ -208,7 +214,7 @@ final class ClaimHistory {
       return false;
     }
     return switch (write.effect) {
-      case PUT -> !value.outlastedPut;
+      case PUT -> !value.outlastedPut || (world.healthy && !value.escapesPuts);
       // Under faults, a later put may take the place of an eviction that revoked nothing.
       case EVICTION -> world.healthy || !value.outlastedPut;
       case FENCE -> world.healthy && value.filled > write.settled;
@@ -217,9 +223,16 @@ final class ClaimHistory {
 
   // ---------------------------------------------------------------- the server
 
-  void offered(String text, boolean stored) {
+  void deleted(String key) {
+    lastDeleted.put(key, tick());
+  }
+
+  void offered(String text, boolean stored, Duration maxLoadTime) {
     Value value = requireNonNull(values.get(text));
     value.outlastedPut |= lastPutStored.getOrDefault(value.key, 0L) > value.begun;
+    value.escapesPuts |=
+        lastDeleted.getOrDefault(value.key, 0L) > value.begun
+            || world.server().clockMillis() - value.begunMillis >= 2 * maxLoadTime.toMillis();
     if (stored) {
       value.filled = Math.min(value.filled, tick());
     }

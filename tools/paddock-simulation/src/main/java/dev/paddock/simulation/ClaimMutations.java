@@ -68,6 +68,12 @@ final class ClaimMutations {
             " && !clear.spared.containsKey(key)",
             ""),
         of(
+            "short-put-revokes-nothing",
+            "a load stores its result after a later put has expired",
+            WRITES,
+            "return shortLived || ",
+            "return "),
+        of(
             "put-overtakes-delete",
             "a caller's put does not wait for a delete in progress",
             WRITES,

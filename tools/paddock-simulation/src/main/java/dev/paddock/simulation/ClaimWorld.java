@@ -229,6 +229,9 @@ final class ClaimWorld extends FleetWorld {
         refreshes.after(request, reply, stateBefore, state(request));
         hedges.computeIfAbsent(key, any -> new HedgeRules(ClaimWorld.this)).after(request, reply);
       }
+      if (!before.isEmpty() && after.isEmpty()) {
+        history.deleted(key);
+      }
       if (error != null) {
         if (name.equals("ADOPTED_DELETE")) {
           refused.add(request.client());
@@ -240,7 +243,7 @@ final class ClaimWorld extends FleetWorld {
         history.checkSet(before, after, isInBackground(request));
       } else if (name.equals("ADOPTED_FILL")) {
         String value = Texts.arg(request, 1);
-        history.offered(value, after.equals(value));
+        history.offered(value, after.equals(value), app.cache.configuration().maxLoadTime());
         if (!before.isEmpty() && !before.equals(after)) {
           history.checkFill(before, after);
         }

@@ -58,7 +58,7 @@ final class NoExtraTimeout {
             .min()
             .orElseThrow();
     return history.calls.stream()
-        .filter(other -> other.step.instance() == call.step.instance())
+        .filter(other -> other.action.instance() == call.action.instance())
         .filter(other -> since < other.start && other.end < call.start)
         .noneMatch(other -> other.took.compareTo(timeout) >= 0);
   }

@@ -9,7 +9,6 @@ import dev.paddock.PaddockListener;
 import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.redis.AdoptedForm;
-import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.InvalidPropertyException;
@@ -52,7 +51,6 @@ public final class AdoptedStore {
   private final Paddock paddock;
   private final boolean cluster;
   private final boolean hasPool;
-  final RedisDeleter.Server server;
   private final Map<Class<?>, Object> fronts = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
@@ -68,7 +66,7 @@ public final class AdoptedStore {
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
     this.protection = protection;
-    this.server = route.server();
+
     BackgroundStoreFactory store =
         (environment, options) -> {
           route.enableSubscriptions(environment);
@@ -97,7 +95,7 @@ public final class AdoptedStore {
 
   /** Whether one read can cover any keys, and is answered by the primary. */
   public boolean readsOnePrimary() {
-    return server.joinsSlots() && !ReplicaReads.arePossible(factory());
+    return route.server().joinsSlots() && !ReplicaReads.arePossible(factory());
   }
 
   public Paddock paddock() {

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
+import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
@@ -17,10 +18,26 @@ import org.springframework.data.redis.connection.ReturnType;
 /** Deletes single keys through a connection factory. It knows no cache that it could clear. */
 public class KeyDeleter extends RedisDeleter {
   public final FactoryRoute route;
+  private final boolean replays;
 
   public KeyDeleter(AdoptedStore store, FactoryRoute route) {
-    super(store.server);
+    this(store.route().server(), route, false);
+  }
+
+  private KeyDeleter(Server server, FactoryRoute route, boolean replays) {
+    super(server);
     this.route = route;
+    this.replays = replays;
+  }
+
+  @Override
+  public Deleter forReplay() {
+    return isDirect() ? new KeyDeleter(route.server(), route, true) : this;
+  }
+
+  @Override
+  public boolean hasSignalledLoads() {
+    return route.hasSignalledLoads();
   }
 
   @Override
@@ -30,7 +47,7 @@ public class KeyDeleter extends RedisDeleter {
 
   /** On the signalled route, only the application knows the shard of a value. */
   protected final boolean isOffShard(byte[] key) {
-    return isDirect() ? route.server().isOffShard(key) : !route.server().joinsSlots();
+    return isDirect() && !replays ? route.server().isOffShard(key) : !route.server().joinsSlots();
   }
 
   @Override

@@ -42,7 +42,7 @@ public record AdoptedPut(
       count();
       enqueue(this::store);
     } else {
-      writes.run(change(value), own);
+      writes.run(change(), own);
     }
   }
 
@@ -54,7 +54,7 @@ public record AdoptedPut(
   @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
   public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
     writes.run(
-        change(value),
+        revoking(value),
         () -> {
           if (due.join()) {
             return own.send();
@@ -71,12 +71,12 @@ public record AdoptedPut(
 
   /** Sends a command in the background, at this put's place in the order of writes. */
   public void enqueue(Supplier<CompletionStage<?>> command) {
-    writes.inBackground(() -> writes.cache().writes().put(change(value), command));
+    writes.inBackground(() -> writes.cache().writes().put(change(), command));
   }
 
   /** Evicts the key at this put's place in the order of writes. */
   public void enqueueEviction() {
-    writes.inBackground(() -> writes.cache().writes().evict(change(null)));
+    writes.inBackground(() -> writes.cache().writes().evict(revoking(null)));
   }
 
   public CompletionStage<?> store() {
@@ -86,7 +86,12 @@ public record AdoptedPut(
         .withDeadline(() -> writer.uncounted().store(writes.cache().name(), key, value, ttl));
   }
 
-  private Change change(byte @Nullable [] stored) {
+  Change change() {
+    return writes.changeOfPut(key, value, ttl);
+  }
+
+  /** For a put that may leave its key without a value. */
+  private Change revoking(byte @Nullable [] stored) {
     return writes.change(KeyRange.key(key), stored, writes.deleter());
   }
 }

@@ -9,6 +9,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.claim.Bypass;
 import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.Writes.Change;
@@ -91,7 +92,12 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
       outbox().put(put);
     } else if (!put.endsLoad()) {
       if (bypass.revokes() && !put.isFill()) {
-        new Commit(this, false).fence(List.of(inEngine(KeyRange.key(key))));
+        Change change = put.change();
+        if (change.revokes()) {
+          cache.writes().fence(change);
+        } else {
+          cache.writes().detach(change.range());
+        }
       }
       own.send();
     }
@@ -165,7 +171,6 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         : bypass;
   }
 
-  /** Earlier evictions and their replays spare only the puts that they know of. */
   private @Nullable Bypass bypassOfPut(byte[] key) {
     Bypass bypass = bypass(KeyRange.key(key));
     return bypass == null || cache.writes().mayChange(inEngine(KeyRange.key(key))) ? null : bypass;
@@ -226,6 +231,13 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
 
   Change change(KeyRange range, byte @Nullable [] value, Deleter deleter) {
     return new Change(inEngine(range), value, deleter, ExpectedPut.ownGrants());
+  }
+
+  Change changeOfPut(byte[] key, byte[] value, @Nullable Duration ttl) {
+    Deleter deleter = deleter();
+    List<Grant> own = ExpectedPut.ownGrants();
+    boolean revokes = cache.writes().putRevokes(ttl, deleter, own);
+    return new Change(inEngine(KeyRange.key(key)), value, deleter, own, revokes);
   }
 
   Deleter deleter() {

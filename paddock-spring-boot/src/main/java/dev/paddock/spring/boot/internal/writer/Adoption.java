@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -53,6 +54,7 @@ public final class Adoption implements AutoCloseable {
   private final Map<RedisCacheWriter, RedisCacheWriter> proxies = new WeakIdentityMap<>();
   private final Map<Cache, Boolean> inspected = new WeakIdentityMap<>();
   private final Map<Class<?>, String> refusals = new ConcurrentHashMap<>();
+  private final AtomicBoolean signalledLoads = new AtomicBoolean();
   private final AtomicLong nextReopenNanos = new AtomicLong(System.nanoTime());
   private volatile boolean closed;
   private Consumer<AdoptedStore> onOpened = store -> {};
@@ -215,7 +217,7 @@ public final class Adoption implements AutoCloseable {
     AdoptedStore store = known(factory);
     FactoryRoute route =
         store == null
-            ? new FactoryRoute(factory, interception.isPlain(factory, INDIRECT))
+            ? new FactoryRoute(factory, interception.isPlain(factory, INDIRECT), signalledLoads)
             : store.route();
     if (background) {
       route.followBackgroundWrites();

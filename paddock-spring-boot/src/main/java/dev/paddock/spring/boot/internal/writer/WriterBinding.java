@@ -57,6 +57,7 @@ public final class WriterBinding {
     this.owner = owner;
     this.names = names;
     if (!direct) {
+      store.route().expectSignalledLoads();
       Capabilities.missing(RedisCacheWriter.class, "remove", "clean")
           .ifPresent(
               reason -> {
