@@ -1,0 +1,57 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import reactor.core.publisher.Mono;
+
+/** Commands for a shard that does not answer. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class FactoryRouteTest {
+  private final CompletableFuture<RedisConnection> connected = new CompletableFuture<>();
+  private final FactoryRoute route =
+      FactoryRoute.following(
+          new LettuceConnectionFactory() {
+            @Override
+            public RedisConnection getConnection() {
+              return connected.join();
+            }
+          },
+          true);
+
+  @AfterEach
+  void close() {
+    connected.complete(null);
+    route.close();
+  }
+
+  private CompletableFuture<String> sendOffShard() {
+    return route.sendUnordered(true, redis -> "reply", () -> redis -> Mono.empty());
+  }
+
+  @Test
+  void offShardCommands_areBounded_andHoldUpNeitherTheirCallerNorThePool() {
+    try (FactoryRoute.CallerThread caller = route.onCaller()) {
+      for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD; i++) {
+        assertThat(sendOffShard()).isNotDone();
+      }
+      caller.sendUntil(() -> false);
+    }
+
+    assertThat(sendOffShard()).isCompletedExceptionally();
+    route.run(() -> {}).join();
+
+    connected.complete(null);
+    route.idle().join();
+    assertThat(sendOffShard().join()).isEqualTo("reply");
+  }
+}
