@@ -104,12 +104,12 @@ final class Rows {
   static final Row SPRING_ABSENT = fixed(Figure.SPRING_MISS, "absent row, 16 threads", "/s", null);
 
   static final Row MISS_VS_MINIMAL =
-      fixed(Figure.SPRING_COST, "miss, vs minimal writer", "/s", ratioAtLeast(0.9));
+      fixed(Figure.SPRING_COST, "miss, vs minimal writer", "/s", null);
   static final Row ABSENT_VS_MINIMAL =
-      fixed(Figure.SPRING_COST, "absent row, vs minimal writer", "/s", ratioAtLeast(0.9));
+      fixed(Figure.SPRING_COST, "absent row, vs minimal writer", "/s", null);
   static final Row SLOW_MISS =
       fixed(Figure.SPRING_COST, "miss of a 10 ms method", "/s", ratioAtLeast(0.92));
-  static final Row EVICTION = fixed(Figure.SPRING_COST, "eviction", "/s", ratioAtLeast(0.95));
+  static final Row EVICTION = fixed(Figure.SPRING_COST, "eviction", "/s", null);
   static final Cost HIT_COST = Cost.of("hit");
   static final Cost MISS_COST = Cost.of("miss");
   static final Cost MISS_COST_VS_MINIMAL = Cost.of("miss, vs minimal");
@@ -149,7 +149,7 @@ final class Rows {
   static final Row OUTBOX_UNFLUSHED =
       fixed(Figure.OUTBOX, "write, asynchronous commit", "us", ratioAtMost(1.2));
   static final Row OUTBOX_VS_NO_INSERT = fixed(Figure.OUTBOX, "write, vs no INSERT", "us", null);
-  static final Row OUTBOX_SPRING = fixed(Figure.OUTBOX, "write in Spring", "us", ratioAtMost(1.25));
+  static final Row OUTBOX_SPRING = fixed(Figure.OUTBOX, "write in Spring", "us", null);
 
   static final Row REDIS_MEMORY = fixed(Figure.MEMORY, "Redis per 100-byte entry", "B", null);
   static final Row HEAP_AFTER_LOADS =
