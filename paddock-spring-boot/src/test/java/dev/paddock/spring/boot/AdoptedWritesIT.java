@@ -186,7 +186,8 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @CsvSource({"lettuce, true", "lettuce, false", "jedis, true", "jedis, false"})
   void writeOnOneRoute_stopsLoadsOnTheOther(String client, boolean directWrite) {
-    Instance direct = start(CLIENT + client);
+    // A direct put revokes only if its TTL is short beside the fixture's max-load-time.
+    Instance direct = start(CLIENT + client, "spring.cache.redis.time-to-live=1h");
     Instance signalled =
         new Instance(
             redis.port(),

@@ -88,6 +88,10 @@ record Beans(
   }
 
   private Duration clientTimeout() {
+    if (history.application.setup().has(Feature.LOST_REPLY)) {
+      // Only this timeout ends a command whose reply is lost, and the next write waits for that.
+      return Waits.GRACE.dividedBy(4);
+    }
     return history.application.impatient() ? timeout : Waits.LIMIT.multipliedBy(5);
   }
 
