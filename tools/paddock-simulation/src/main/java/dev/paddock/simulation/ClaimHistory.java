@@ -91,7 +91,7 @@ final class ClaimHistory {
     /** A put was stored during this load. */
     boolean outlastedPut;
 
-    /** No put has to stop this load: it ran for too long, or a value was deleted meanwhile. */
+    /** No put has to stop this load: it ran for too long, or a value was removed meanwhile. */
     boolean escapesPuts;
 
     private Value(Pod pod, String key, @Nullable Write put) {
@@ -252,6 +252,10 @@ final class ClaimHistory {
   void checkSet(String before, String after, boolean background) {
     Value value = requireNonNull(values.get(after));
     lastPutStored.put(value.key, tick());
+    if (value.put != null && value.put.own != null && !before.isEmpty()) {
+      // Puts may land out of order, with or without revocations.
+      value.put.own.escapesPuts = true;
+    }
     Write replaced = putBy(value.pod, before);
     if (background && replaced != null && replaced.begun > value.begun) {
       world.violate(Invariant.I22, after + " was put over the later " + before);

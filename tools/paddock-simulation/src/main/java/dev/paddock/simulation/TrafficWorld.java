@@ -181,7 +181,9 @@ final class TrafficWorld extends FleetWorld {
     String key = TrafficShape.key(number);
     Placement placement = shape.tenants ? Placement.SIGNALLED : Placement.DIRECT;
     trace.add("writer", () -> value == null ? "EVICTS " + key : "PUTS " + value + " in " + key);
-    command("DEL", AdoptedForm.leaseKey(placement.engineKey(bytes(key))));
+    if (value == null || placement == Placement.SIGNALLED) {
+      command("DEL", AdoptedForm.leaseKey(placement.engineKey(bytes(key))));
+    }
     for (int tenant = 0; tenant < 2; tenant++) {
       if (value == null) {
         command("DEL", storedAt(key, tenant));
