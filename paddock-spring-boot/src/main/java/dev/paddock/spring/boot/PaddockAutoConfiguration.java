@@ -11,8 +11,10 @@ import dev.paddock.PaddockListener;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spring.boot.internal.Artifacts;
+import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.ListenerBeans;
 import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.PropertyBinding;
@@ -26,6 +28,7 @@ import dev.paddock.spring.boot.internal.intercept.ForeignManagerProcessor;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.intercept.ShutdownReplay;
+import dev.paddock.spring.boot.internal.lock.DefaultLock;
 import dev.paddock.spring.boot.internal.lock.LeasedMethods;
 import dev.paddock.spring.boot.internal.lock.LeasedProxyCheck;
 import dev.paddock.spring.boot.internal.lock.LeasedShutdown;
@@ -41,6 +44,7 @@ import dev.paddock.spring.boot.internal.template.TemplateAsides;
 import dev.paddock.spring.boot.internal.writer.Adoption;
 import dev.paddock.spring.boot.internal.writer.BootManagers;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +93,6 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Adopts the application's Redis caches, or provides Paddock's own cache manager if the application
@@ -140,7 +143,7 @@ public final class PaddockAutoConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static ForeignManagerProcessor paddockForeignManagerProcessor(
-      BeanFactory beans, Environment environment) {
+      ConfigurableListableBeanFactory beans, Environment environment) {
     return new ForeignManagerProcessor(beans, environment);
   }
 
@@ -161,27 +164,37 @@ public final class PaddockAutoConfiguration {
       Interception interception,
       ConfigurableListableBeanFactory beans,
       PaddockProperties properties,
-      ObjectProvider<PaddockListener> listeners,
       ObjectProvider<PaddockCustomizer> customizers) {
+    ListenerBeans<PaddockListener> listeners = new ListenerBeans<>(beans, PaddockListener.class);
+    PaddockListener relay = event -> listeners.emit(each -> each.onEvent(event));
+    Supplier<List<PaddockCustomizer>> customizing =
+        Beans.remembered(() -> customizers.orderedStream().toList());
     Adoption adoption =
         new Adoption(
             properties,
             interception,
-            route ->
-                new AdoptedStore(
-                    route,
-                    properties,
-                    modes,
-                    builder(properties, listeners, customizers),
-                    listeners.orderedStream().toList(),
-                    LoadLimits.hasPool(beans)));
-    return new Protection(beans, properties, adoption);
+            () -> {
+              Paddock.Builder builder =
+                  builder(properties, listeners.orRelay(relay), customizing.get());
+              boolean hasPool = LoadLimits.hasPool(beans);
+              return route -> {
+                AdoptedStore store =
+                    new AdoptedStore(route, properties, modes, builder, List.of(), hasPool);
+                listeners.whenStarted(all -> SpringMeters.monitor(all, store.paddock()));
+                return store;
+              };
+            });
+    return new Protection(beans, properties, adoption, listeners, customizing);
   }
 
   @Bean
   @ConditionalOnMissingBean(CacheAsideFactory.class)
   TemplateAsides paddockCacheAsideFactory(Protection protection, PaddockProperties properties) {
-    return new TemplateAsides(protection.adoption(), properties, protection::captureTrace);
+    return new TemplateAsides(
+        protection.adoption(),
+        properties,
+        protection::captureTrace,
+        protection.prepareEarlyCalls());
   }
 
   @Bean
@@ -201,7 +214,9 @@ public final class PaddockAutoConfiguration {
       ObjectProvider<StoreFactory> stores,
       ObjectProvider<PaddockListener> listeners,
       ObjectProvider<PaddockCustomizer> customizers) {
-    Paddock.Builder builder = builder(properties, listeners, customizers);
+    Paddock.Builder builder =
+        builder(
+            properties, listeners.orderedStream().toList(), customizers.orderedStream().toList());
     boolean forManager =
         beans.getBeanNamesForType(CachingConfiguration.class, true, false).length > 0;
     builder.store(
@@ -217,27 +232,49 @@ public final class PaddockAutoConfiguration {
 
   private static Paddock.Builder builder(
       PaddockProperties properties,
-      ObjectProvider<PaddockListener> listeners,
-      ObjectProvider<PaddockCustomizer> customizers) {
+      List<PaddockListener> listeners,
+      List<PaddockCustomizer> customizers) {
     // Spring closes it, before the connections that it uses.
     Paddock.Builder builder =
         Paddock.newBuilder().closeOnShutdown(false).startWithoutStore(!properties.isRequireRedis());
 
     CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
     CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
-    listeners.orderedStream().forEach(builder::listener);
-    customizers.orderedStream().forEach(each -> each.customize(builder));
+    listeners.forEach(builder::listener);
+    customizers.forEach(each -> each.customize(builder));
     return builder;
+  }
+
+  @Bean
+  @ConditionalOnMissingBean(LeaseLock.class)
+  @Lazy
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  DefaultLock paddockDefaultLock(
+      ListableBeanFactory beans,
+      Interception interception,
+      PaddockProperties properties,
+      ObjectProvider<RedisConnectionFactory> factories) {
+    RedisConnectionFactory found =
+        properties.getLeases().getUri() == null ? factories.getIfUnique() : null;
+    // Unwrapping a lazy proxy looks its target up.
+    RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
+    return new DefaultLock(
+        new ListenerBeans<>(beans, LeaseListener.class),
+        listeners -> leaseLock(interception, properties, factory, listeners));
   }
 
   @Bean(destroyMethod = "close")
   @ConditionalOnMissingBean
   @Lazy
-  LeaseLock paddockLeaseLock(
+  LeaseLock paddockLeaseLock(DefaultLock lock) {
+    return lock.asBean();
+  }
+
+  private static LeaseLock leaseLock(
       Interception interception,
       PaddockProperties properties,
-      ObjectProvider<RedisConnectionFactory> factories,
-      ObjectProvider<LeaseListener> listeners) {
+      @Nullable RedisConnectionFactory factory,
+      List<LeaseListener> listeners) {
     LeaseLock.Builder builder =
         LeaseLock.newBuilder().startWithoutStore(!properties.isRequireRedis());
     CacheOptions.set("leases.holder", properties.getLeases().getHolder(), builder::holder);
@@ -245,11 +282,11 @@ public final class PaddockAutoConfiguration {
         "leases.token-epoch", properties.getLeases().getTokenEpoch(), builder::tokenEpoch);
     CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
     CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
-    listeners.orderedStream().forEach(builder::listener);
+    listeners.forEach(builder::listener);
     try {
       String uri = properties.getLeases().getUri();
       if (uri == null) {
-        builder.store(FactoryStores.forLocks(factories.getIfUnique(), interception));
+        builder.store(FactoryStores.forLocks(factory, interception));
       } else {
         builder.store(uri);
       }
@@ -298,7 +335,7 @@ public final class PaddockAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static CacheOperationSourceProcessor paddockCacheOperationSourceProcessor(
         ObjectProvider<CacheMethods> methods) {
-      return new CacheOperationSourceProcessor(SingletonSupplier.of(methods::getObject));
+      return new CacheOperationSourceProcessor(methods::getObject);
     }
 
     @Bean
@@ -431,15 +468,17 @@ public final class PaddockAutoConfiguration {
   static final class LeasedConfiguration {
     LeasedConfiguration() {}
 
-    @Bean
+    @Bean(LeasedMethods.ADVISOR_NAME)
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor paddockLeasedAdvisor(
         ObjectProvider<LeaseLock> lock,
+        ObjectProvider<DefaultLock> defaultLock,
         ObjectProvider<PaddockProperties> properties,
         ConfigurableBeanFactory beans) {
       LeasedMethods methods =
           new LeasedMethods(
               lock::getObject,
+              defaultLock::getIfAvailable,
               properties::getObject,
               new EmbeddedValueResolver(beans)::resolveStringValue);
       DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(methods, methods);
@@ -452,7 +491,7 @@ public final class PaddockAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static SmartInitializingSingleton paddockLeasedStart(
-        @Qualifier("paddockLeasedAdvisor") DefaultPointcutAdvisor advisor) {
+        @Qualifier(LeasedMethods.ADVISOR_NAME) DefaultPointcutAdvisor advisor) {
       return ((LeasedMethods) advisor.getAdvice())::connectIfUsed;
     }
   }
@@ -517,8 +556,7 @@ public final class PaddockAutoConfiguration {
           ? new ProtectingCacheInterceptor(
               (CacheInterceptor) bean,
               beans,
-              SingletonSupplier.of(() -> beans.getBean(Protection.BEAN_NAME, Protection.class))
-                  ::obtain)
+              Beans.remembered(() -> beans.getBean(Protection.BEAN_NAME, Protection.class)))
           : bean;
     }
 

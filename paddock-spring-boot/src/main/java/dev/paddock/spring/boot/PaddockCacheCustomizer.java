@@ -21,8 +21,9 @@ import dev.paddock.CacheBuilder;
  * }
  * </pre>
  *
- * <p>It is called before each cache of {@link PaddockCacheManager} is built. It does not apply to
- * caches adopted from a {@code RedisCacheManager}.
+ * <p>It is called before each cache of {@link PaddockCacheManager} is built, and more than once if
+ * several threads ask for a new cache concurrently. It does not apply to caches adopted from a
+ * {@code RedisCacheManager}.
  *
  * <p>Each option can be set only once, so setting one that a {@code paddock.*} property has set
  * throws {@link IllegalStateException}. Unless a customizer sets a key format, the cache uses

@@ -6,9 +6,16 @@ package dev.paddock.spring.boot.internal;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
-/** Looks beans up without side effects. */
+/**
+ * Looks beans up without holding up the startup. While a bean starts, Spring may let no other
+ * thread create one, and that bean may be waiting for a call on such a thread.
+ */
 public final class Beans {
   private Beans() {}
 
@@ -18,5 +25,33 @@ public final class Beans {
         .filter(beans::containsSingleton)
         .map(name -> beans.getBean(name, type))
         .toList();
+  }
+
+  /** Remembers a lookup. It holds no lock, so concurrent first callers each run it. */
+  public static <T> Supplier<T> remembered(Supplier<T> lookup) {
+    AtomicReference<@Nullable T> known = new AtomicReference<>();
+    return () -> {
+      T found = known.get();
+      if (found == null) {
+        found = lookup.get();
+        known.set(found);
+      }
+      return found;
+    };
+  }
+
+  /**
+   * Runs a lookup on the starting thread, so that no call has to. Returns false if that is too
+   * early, as in a dependency cycle. The caller repeats it once all singletons exist, which reports
+   * a real failure.
+   */
+  public static boolean fetchAhead(Supplier<?> lookup) {
+    try {
+      var unused = lookup.get();
+      return true;
+    } catch (BeansException e) {
+      Logs.of(Beans.class).debug("A bean cannot be created yet", e);
+      return false;
+    }
   }
 }

@@ -13,6 +13,7 @@
  *       revokes leases there.
  *   <li>{@code CacheOptions} and {@code LoadLimits} apply the properties, and {@code
  *       PropertyBinding} accepts them as people type them.
+ *   <li>{@code Beans} and {@code ListenerBeans} keep calls from waiting for the startup.
  * </ul>
  */
 @NullMarked

@@ -92,8 +92,7 @@ public final class ForeignCaches {
   /** Returns a property that asks for coordination, or null if none does. */
   public static @Nullable String requestedBy(PaddockProperties properties) {
     return CacheOptions.names(properties).stream()
-        .filter(
-            name -> CacheOptions.get(name, properties, CacheSettings::getCoordinate).orElse(false))
+        .filter(name -> isRequested(name, properties))
         .map(
             name ->
                 CacheOptions.source(name, properties, "coordinate", CacheSettings::getCoordinate))
@@ -126,6 +125,10 @@ public final class ForeignCaches {
   }
 
   public boolean isRequested(String configuredName) {
+    return isRequested(configuredName, properties);
+  }
+
+  static boolean isRequested(String configuredName, PaddockProperties properties) {
     return CacheOptions.get(configuredName, properties, CacheSettings::getCoordinate).orElse(false);
   }
 

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.foreign;
 
+import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.SpringInternals;
@@ -35,12 +36,17 @@ import org.springframework.util.ReflectionUtils;
  * types.
  */
 public final class ForeignProxies {
-  private final Supplier<ForeignCaches> caches;
+  /** Supplies null during startup. */
+  private final Supplier<@Nullable ForeignCaches> caches;
+
+  private final Supplier<PaddockProperties> properties;
   private final Map<Cache, Cache> proxies = new WeakIdentityMap<>();
   private final Set<Class<?>> refused = ConcurrentHashMap.newKeySet();
 
-  public ForeignProxies(Supplier<ForeignCaches> caches) {
+  public ForeignProxies(
+      Supplier<@Nullable ForeignCaches> caches, Supplier<PaddockProperties> properties) {
     this.caches = caches;
+    this.properties = properties;
   }
 
   /** Returns a manager whose caches report changes, unless it can have no foreign cache. */
@@ -62,9 +68,9 @@ public final class ForeignProxies {
   /** During startup, beans keep caches for later, and it is not yet known which are foreign. */
   private boolean mayBeForeign(Cache cache) {
     ForeignCaches foreign = caches.get();
-    return foreign.isOn()
+    return foreign != null
         ? foreign.find(cache) != null
-        : foreign.isRequested(cache.getName())
+        : ForeignCaches.isRequested(cache.getName(), properties.get())
             && new CacheGraph(cache).writerFields().isEmpty()
             && !ForeignCaches.isLocal(new CacheGraph(cache));
   }
@@ -79,7 +85,8 @@ public final class ForeignProxies {
           case "clear", "invalidate" -> args.length == 0;
           default -> false;
         };
-    ForeignCache foreign = changes && ForeignCaches.isObserved() ? caches.get().find(cache) : null;
+    ForeignCaches all = changes && ForeignCaches.isObserved() ? caches.get() : null;
+    ForeignCache foreign = all == null ? null : all.find(cache);
     return foreign == null || foreign.isLocalLevel()
         ? call.proceed()
         : foreign.<@Nullable Object>change(args.length == 0 ? null : args[0], () -> proceed(call));

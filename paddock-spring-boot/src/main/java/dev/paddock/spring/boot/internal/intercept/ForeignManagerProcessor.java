@@ -4,30 +4,40 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.PropertyBinding;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.foreign.ForeignProxies;
-import org.springframework.beans.factory.BeanFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.core.env.Environment;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Applies {@link ForeignProxies} to the cache managers, if any cache is to be coordinated. */
 public final class ForeignManagerProcessor implements BeanPostProcessor, PriorityOrdered {
+  private final ConfigurableListableBeanFactory beans;
   private final Environment environment;
   private final ForeignProxies proxies;
+  private volatile @Nullable ForeignCaches caches;
 
-  public ForeignManagerProcessor(BeanFactory beans, Environment environment) {
+  public ForeignManagerProcessor(ConfigurableListableBeanFactory beans, Environment environment) {
+    this.beans = beans;
     this.environment = environment;
     this.proxies =
         new ForeignProxies(
-            SingletonSupplier.of(
-                    () -> beans.getBean(Protection.BEAN_NAME, Protection.class).foreign())
-                ::obtain);
+            this::started, Beans.remembered(() -> PropertyBinding.bind(environment)));
+  }
+
+  private @Nullable ForeignCaches started() {
+    if (caches == null && beans.containsSingleton(Protection.BEAN_NAME)) {
+      caches = beans.getBean(Protection.BEAN_NAME, Protection.class).foreign();
+    }
+    ForeignCaches known = caches;
+    return known != null && known.isOn() ? known : null;
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.paddock.Paddock;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.ListenerBeans;
 import dev.paddock.spring.boot.internal.LoadLimits;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
@@ -43,7 +44,6 @@ import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.core.task.TaskDecorator;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Sets up stampede protection for an application context, and serves its cache interceptor. */
 public final class Protection implements SmartInitializingSingleton, DisposableBean {
@@ -56,27 +56,41 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   private final Adoption adoption;
   private final ForeignCaches foreign;
   private final ProtectionSummary summary;
-  private final SingletonSupplier<Optional<TaskDecorator>> decorator;
-  private final SingletonSupplier<Supplier<CallTrace>> traces;
+  private final ListenerBeans<?> listeners;
+  private final Supplier<?> customizers;
+  private final Supplier<Optional<TaskDecorator>> decorator;
   private final Set<Declaration> declared = ConcurrentHashMap.newKeySet();
+  private volatile Supplier<CallTrace> traces = () -> CallTrace.NONE;
 
   public Protection(
-      ConfigurableListableBeanFactory beans, PaddockProperties properties, Adoption adoption) {
+      ConfigurableListableBeanFactory beans,
+      PaddockProperties properties,
+      Adoption adoption,
+      ListenerBeans<?> listeners,
+      Supplier<?> customizers) {
     this.beans = beans;
     this.properties = properties;
     this.adoption = adoption;
     this.foreign = new ForeignCaches(properties, adoption, () -> SpringKeys.INSTANCE);
     this.summary = new ProtectionSummary(beans, properties, adoption, foreign);
-    this.traces = SingletonSupplier.of(() -> CallTrace.source(beans));
+    this.listeners = listeners;
+    this.customizers = customizers;
     this.decorator =
-        SingletonSupplier.of(
+        Beans.remembered(
             () ->
                 Optional.ofNullable(
                     TaskDecorators.find(beans.getBeanProvider(TaskDecorator.class))));
   }
 
+  /** Returns whether a call can now open an engine without creating a bean. */
+  public boolean prepareEarlyCalls() {
+    return Beans.fetchAhead(customizers);
+  }
+
   @Override
   public void afterSingletonsInstantiated() {
+    listeners.start();
+    var unusedCustomizers = customizers.get();
     LoadLimits.check(properties, beans);
     for (String factory : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       beans.registerDependentBean(factory, BEAN_NAME);
@@ -103,8 +117,8 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
                           requireNonNull(custom.getCacheOperationSource()))));
     }
     foreign.start(beans);
-    decorator.obtain();
-    traces.obtain();
+    var unusedDecorator = decorator.get();
+    traces = CallTrace.source(beans);
     summary.start(aspects);
   }
 
@@ -147,12 +161,12 @@ public final class Protection implements SmartInitializingSingleton, DisposableB
   }
 
   CallerContext captureContext() {
-    return TaskDecorators.capture(decorator.obtain().orElse(null));
+    return TaskDecorators.capture(decorator.get().orElse(null));
   }
 
-  /** Starts the trace of a call that this thread is making. */
+  /** Starts the trace of a call that this thread is making. Calls during startup have none. */
   public CallTrace captureTrace() {
-    return traces.obtain().get();
+    return traces.get();
   }
 
   /** Readies a cache that was resolved for a call, which startup may not have known of. */

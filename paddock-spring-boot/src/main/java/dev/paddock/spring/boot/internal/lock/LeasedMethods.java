@@ -8,6 +8,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Beans;
 import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Objects;
@@ -26,24 +27,33 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Finds methods that are {@link Leased}, checks them when their bean is made, and runs them. */
 public final class LeasedMethods extends StaticMethodMatcherPointcut implements MethodInterceptor {
 
-  private final SingletonSupplier<LeaseLock> lock;
+  public static final String ADVISOR_NAME = "paddockLeasedAdvisor";
+
+  private final Supplier<LeaseLock> bean;
+  private final Supplier<@Nullable DefaultLock> defaultLock;
   private final Supplier<PaddockProperties> properties;
   private final UnaryOperator<@Nullable String> placeholders;
   private final Set<LeasedCall> running = ConcurrentHashMap.newKeySet();
   private final Map<MethodClassKey, Optional<LeasedMethod>> known = new ConcurrentHashMap<>();
 
+  /** Stands in for the lock bean until all singletons exist. */
+  private volatile @Nullable DefaultLock early;
+
+  private volatile boolean started;
+
   public LeasedMethods(
       Supplier<LeaseLock> lock,
+      Supplier<@Nullable DefaultLock> defaultLock,
       Supplier<PaddockProperties> properties,
       UnaryOperator<@Nullable String> placeholders) {
     // Cached, because the bean factory hands out no beans while it shuts down.
-    this.lock = SingletonSupplier.of(lock);
-    this.properties = properties;
+    this.bean = Beans.remembered(lock);
+    this.defaultLock = defaultLock;
+    this.properties = Beans.remembered(properties);
     this.placeholders = placeholders;
   }
 
@@ -55,8 +65,24 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
   /** Has the lock made if any bean so far has a leased method. */
   public void connectIfUsed() {
     if (known.values().stream().anyMatch(Optional::isPresent)) {
-      var unused = lock.get();
+      var unused = bean.get();
     }
+    started = true;
+  }
+
+  /** Fetches what the calls of a bean with leased methods need, on the thread that creates it. */
+  void prepare() {
+    Beans.fetchAhead(
+        () -> {
+          DefaultLock found = started ? null : defaultLock.get();
+          early = found;
+          return found == null ? bean.get() : found;
+        });
+  }
+
+  private LeaseLock lock() {
+    DefaultLock standIn = started ? null : early;
+    return standIn == null ? bean.get() : standIn.get();
   }
 
   private Optional<LeasedMethod> find(Method method, Class<?> target) {
@@ -101,13 +127,13 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
       return LeasedPublishers.invoke(
           method,
           name,
-          () -> lock.obtain().tryAcquireAsync(name, method.options),
+          () -> lock().tryAcquireAsync(name, method.options),
           lease -> begin(method, lease, invocation));
     }
     if (method.returnsStage()) {
       return invokeAsync(method, name, invocation);
     }
-    Optional<Lease> lease = lock.obtain().tryAcquire(name, method.options);
+    Optional<Lease> lease = lock().tryAcquire(name, method.options);
     if (lease.isPresent()) {
       return begin(method, lease.get(), invocation).run();
     }
@@ -120,8 +146,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
 
   private CompletableFuture<?> invokeAsync(
       LeasedMethod method, String name, MethodInvocation invocation) {
-    CompletableFuture<Optional<Lease>> acquiring =
-        lock.obtain().tryAcquireAsync(name, method.options);
+    CompletableFuture<Optional<Lease>> acquiring = lock().tryAcquireAsync(name, method.options);
     // The copy keeps a caller's cancel from skipping the step that releases a granted lease.
     CompletableFuture<?> result =
         acquiring

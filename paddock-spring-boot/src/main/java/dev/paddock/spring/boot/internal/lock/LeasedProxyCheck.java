@@ -28,7 +28,8 @@ import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects beans with a {@link Leased} method that would run without its lease.
+ * Rejects beans with a {@link Leased} method that would run without its lease, and readies the lock
+ * for the others.
  *
  * <p>It is AOP infrastructure so that creating it does not create the application's advisors, and
  * the beans that they need, before all post-processors exist.
@@ -49,6 +50,16 @@ public final class LeasedProxyCheck
         Arrays.stream(beans.getSingletonNames())
             .filter(name -> beans.getDependentBeans(name).length > 0)
             .toList();
+  }
+
+  /** Before the bean has its proxy, so that Spring can still resolve a cycle with the lock. */
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    if (!leased.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods).isEmpty()) {
+      ((LeasedMethods) beans.getBean(LeasedMethods.ADVISOR_NAME, Advisor.class).getAdvice())
+          .prepare();
+    }
+    return bean;
   }
 
   @Override

@@ -6,7 +6,8 @@
  * Leased methods and the lock adapters.
  *
  * <p>{@code LeasedMethods} is the interceptor, {@code LeasedKey} names the lock, and {@code
- * LeasedCall} holds it for one call.
+ * LeasedCall} holds it for one call. {@code DefaultLock} builds the lock unless the application has
+ * its own.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.lock;

@@ -100,10 +100,9 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   private Cache open(String name) {
     Cache found = caches.get(name);
-    return found != null ? found : caches.computeIfAbsent(name, this::make);
-  }
-
-  private Cache make(String name) {
+    if (found != null) {
+      return found;
+    }
     PaddockProperties.NamedCacheSettings own = properties.getCaches().get(name);
     ValueTypes types = methods.types(name);
     if (own != null) {
@@ -112,7 +111,12 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     types.open(codecs, schemaVersion(name), loader, packages);
     CacheBuilder<Object, Object> builder = paddock.cache(CacheOptions.engineName(name), types);
     CacheOptions.apply(name, properties, builder);
+    // Outside the map's lock, because a customizer may look up beans.
     customizers.forEach(each -> each.customize(name, builder));
+    return caches.computeIfAbsent(name, absent -> make(name, types, builder));
+  }
+
+  private Cache make(String name, ValueTypes types, CacheBuilder<Object, Object> builder) {
     RedisCacheSettings spring = requireNonNull(springSettings).apply(name);
     boolean computedTtl = applySpringSettings(spring, builder);
     PrefixedKeys keys = new PrefixedKeys(spring);

@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
@@ -160,7 +161,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
               protection.adoption().adopt(manager);
             });
     ownManagers().forEach(own -> own.recordIn(open(application, own.paddock(), null, null)));
-    protection.adoption().forEveryStore(this::open);
+    protection.adoption().forEveryStore(this::opener);
     Beans.existing(beans, ConfigurableTransactionManager.class).forEach(OutboxHooks::listenTo);
     for (CacheAspectSupport aspect : Beans.existing(beans, CacheAspectSupport.class)) {
       if (aspect instanceof ProtectingCacheInterceptor interceptor) {
@@ -183,10 +184,14 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
         .distinct();
   }
 
-  private void open(AdoptedStore store) {
+  private Consumer<AdoptedStore> opener(RedisConnectionFactory factory) {
+    String name = application + ":" + nameOf(factory);
+    return store -> open(name, store);
+  }
+
+  private void open(String name, AdoptedStore store) {
     StoreWriters writers = StoreWriters.of(store);
     SpareDelivery spare = SpareRoute.exists(store.factory()) ? new SpareDelivery(store) : null;
-    String name = application + ":" + nameOf(store.factory());
     takeOver(name, store);
     writers.decorate(new AdoptedOutbox(open(name, store.paddock(), store, spare)));
     if (writers.anyCustom()) {

@@ -39,7 +39,10 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   private final PaddockProperties properties;
   private final Supplier<CallTrace> traces;
 
-  /** Opening an engine looks up beans, so it waits until they exist, or for the first call. */
+  /** If false, opening an engine would create a bean, so calls during startup work without one. */
+  private final boolean opensEarly;
+
+  /** Their engines open once all singletons exist, or at the first call. */
   private final Set<Declared> declared = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;
@@ -47,7 +50,11 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   private record Declared(String name, RedisTemplate<?, ?> template) {}
 
   public TemplateAsides(
-      @Nullable Adoption adoption, PaddockProperties properties, Supplier<CallTrace> traces) {
+      @Nullable Adoption adoption,
+      PaddockProperties properties,
+      Supplier<CallTrace> traces,
+      boolean opensEarly) {
+    this.opensEarly = opensEarly;
     this.properties = properties;
     this.traces = traces;
     this.adoption = adoption;
@@ -55,7 +62,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   /** Returns a factory whose cache-asides send only their templates' plain commands. */
   public static TemplateAsides plain(PaddockProperties properties) {
-    return new TemplateAsides(null, properties, () -> CallTrace.NONE);
+    return new TemplateAsides(null, properties, () -> CallTrace.NONE, false);
   }
 
   @Override
@@ -76,7 +83,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
 
   private <K, V> TemplateKey<K, V> keyOf(
       String name, @Nullable Duration ttl, RedisTemplate<K, V> given, K key) {
-    if (adoption == null) {
+    if (adoption == null || !(opensEarly || started)) {
       return new TemplateKey<>(given, false, null, name, ttl, key, traces);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(given);

@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -46,7 +47,10 @@ public final class Adoption implements AutoCloseable {
           + " shared load in an outage, and no replay of failed writes";
 
   private final PaddockProperties properties;
-  private final Function<FactoryRoute, AdoptedStore> opener;
+
+  /** Its first step may look up beans, and its second runs under the lock. */
+  private final Supplier<Function<FactoryRoute, AdoptedStore>> opener;
+
   private final Interception interception;
   private final CacheNames names;
   private final ReentrantLock lock = new ReentrantLock();
@@ -57,12 +61,13 @@ public final class Adoption implements AutoCloseable {
   private final AtomicBoolean signalledLoads = new AtomicBoolean();
   private final AtomicLong nextReopenNanos = new AtomicLong(System.nanoTime());
   private volatile boolean closed;
-  private Consumer<AdoptedStore> onOpened = store -> {};
+  private volatile Function<RedisConnectionFactory, Consumer<AdoptedStore>> onOpened =
+      factory -> store -> {};
 
   public Adoption(
       PaddockProperties properties,
       Interception interception,
-      Function<FactoryRoute, AdoptedStore> opener) {
+      Supplier<Function<FactoryRoute, AdoptedStore>> opener) {
     this.interception = interception;
     this.properties = properties;
     this.opener = opener;
@@ -99,21 +104,10 @@ public final class Adoption implements AutoCloseable {
 
   private void attach(CacheGraph.WriterField found) {
     RedisCacheWriter writer = unwrapped(found.writer());
-    Object owner = found.field().owner();
-    lock.lock();
     try {
-      if (closed) {
-        return;
-      }
-      boolean wrapped = AdoptedWriter.of(found.writer()) != null;
-      RedisCacheWriter proxy =
-          wrapped ? found.writer() : proxies.computeIfAbsent(writer, AdoptedWriter::around);
-      if (!AdoptedWriter.isAdopted(proxy)) {
-        requireNonNull(AdoptedWriter.of(proxy))
-            .attach(bind(writer, owner), () -> bindAgain(writer, owner));
-      }
-      if (!wrapped) {
-        found.field().set(proxy);
+      AdoptedStore store = storeFor(writer);
+      if (store != null) {
+        attach(found, writer, store);
       }
     } catch (InvalidPropertyException | StoreException e) {
       // A StoreException gets here only with paddock.require-redis.
@@ -122,6 +116,24 @@ public final class Adoption implements AutoCloseable {
       String reason = writer.getClass().getName() + " cannot be adopted: " + explain(e);
       if (refusals.put(writer.getClass(), reason) == null) {
         log.warn(reason + ". Its caches work as before, without stampede protection.");
+      }
+    }
+  }
+
+  private void attach(CacheGraph.WriterField found, RedisCacheWriter writer, AdoptedStore store)
+      throws IllegalAccessException {
+    Object owner = found.field().owner();
+    lock.lock();
+    try {
+      boolean wrapped = AdoptedWriter.of(found.writer()) != null;
+      RedisCacheWriter proxy =
+          wrapped ? found.writer() : proxies.computeIfAbsent(writer, AdoptedWriter::around);
+      if (!AdoptedWriter.isAdopted(proxy)) {
+        requireNonNull(AdoptedWriter.of(proxy))
+            .attach(bind(writer, owner, store), () -> bindAgain(writer, owner));
+      }
+      if (!wrapped) {
+        found.field().set(proxy);
       }
     } finally {
       lock.unlock();
@@ -142,11 +154,20 @@ public final class Adoption implements AutoCloseable {
     return proxy == null ? writer : proxy.target();
   }
 
-  private WriterBinding bind(RedisCacheWriter writer, Object owner) {
+  /** Returns null once this is closed. */
+  private @Nullable AdoptedStore storeFor(RedisCacheWriter writer) {
     if (Capabilities.WRITER_OBSTACLE != null) {
       throw new IllegalStateException(Capabilities.WRITER_OBSTACLE);
     }
     AdoptedStore store = store(factoryOf(writer), SpringInternals.writesInBackground(writer));
+    if (store == null && !closed) {
+      throw new IllegalStateException(
+          "more than " + MAX_FACTORIES + " connection factories are in use");
+    }
+    return store;
+  }
+
+  private WriterBinding bind(RedisCacheWriter writer, Object owner, AdoptedStore store) {
     WriterBinding binding = new WriterBinding(writer, store, owner, names);
     StoreWriters.of(store).register(binding);
     return binding;
@@ -159,14 +180,12 @@ public final class Adoption implements AutoCloseable {
     if (closed || FactoryStores.isStopped(factory) || (known != null && known.isClosed())) {
       return null;
     }
-    lock.lock();
     try {
-      return closed ? null : bind(writer, owner);
+      AdoptedStore store = storeFor(writer);
+      return store == null ? null : bind(writer, owner, store);
     } catch (RuntimeException e) {
       log.debug("Cannot adopt a restarted connection factory", e);
       return null;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -183,8 +202,8 @@ public final class Adoption implements AutoCloseable {
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
-          && !StoreWriters.of(store).decorator.isRecording()) {
-        stores.remove(store.factory());
+          && !StoreWriters.of(store).decorator.isRecording()
+          && stores.remove(store.factory(), store)) {
         store.close();
       }
     }
@@ -213,31 +232,55 @@ public final class Adoption implements AutoCloseable {
     return null;
   }
 
-  private AdoptedStore store(RedisConnectionFactory factory, boolean background) {
-    AdoptedStore store = known(factory);
-    FactoryRoute route =
-        store == null
-            ? new FactoryRoute(factory, interception.isPlain(factory, INDIRECT), signalledLoads)
-            : store.route();
-    if (background) {
-      route.followBackgroundWrites();
-    }
-    if (store == null) {
+  /** Returns null if this is closed, or has too many stores. */
+  private @Nullable AdoptedStore store(RedisConnectionFactory factory, boolean background) {
+    while (!closed) {
+      AdoptedStore store = known(factory);
+      if (store != null) {
+        if (background) {
+          store.route().followBackgroundWrites();
+        }
+        return store;
+      }
       closeStoppedStores();
       if (stores.size() >= MAX_FACTORIES) {
-        throw new IllegalStateException(
-            "more than " + MAX_FACTORIES + " connection factories are in use");
+        return null;
       }
-      store = opener.apply(route);
+      store = tryOpen(factory, background);
+      if (store != null) {
+        return store;
+      }
+    }
+    return null;
+  }
+
+  /** Returns null if another thread has made a change since the lookups. */
+  private @Nullable AdoptedStore tryOpen(RedisConnectionFactory factory, boolean background) {
+    var observer = onOpened;
+    Consumer<AdoptedStore> opened = observer.apply(factory);
+    Function<FactoryRoute, AdoptedStore> open = opener.get();
+    boolean plain = interception.isPlain(factory, INDIRECT);
+    lock.lock();
+    try {
+      if (closed || stores.containsKey(factory) || !observer.equals(onOpened)) {
+        return null;
+      }
+      FactoryRoute route = new FactoryRoute(factory, plain, signalledLoads);
+      if (background) {
+        route.followBackgroundWrites();
+      }
+      AdoptedStore store = open.apply(route);
       try {
-        onOpened.accept(store);
+        opened.accept(store);
       } catch (RuntimeException e) {
         store.close();
         throw e;
       }
       stores.put(factory, store);
+      return store;
+    } finally {
+      lock.unlock();
     }
-    return store;
   }
 
   /** Returns the engine for a cache-aside, or null while it has to work without one. */
@@ -247,19 +290,13 @@ public final class Adoption implements AutoCloseable {
     if (known != null || closed || FactoryStores.isStopped(factory)) {
       return known;
     }
-    lock.lock();
-    try {
-      closeStoppedStores();
-      if (stores.size() < MAX_FACTORIES || stores.containsKey(factory)) {
-        return closed ? null : store(factory, false);
-      }
-      if (refusals.put(AdoptedStore.class, "too many factories") == null) {
-        log.warn("Too many connection factories: further cache-asides have no protection.");
-      }
-      return null;
-    } finally {
-      lock.unlock();
+    AdoptedStore store = store(factory, false);
+    if (store == null
+        && !closed
+        && refusals.put(AdoptedStore.class, "too many factories") == null) {
+      log.warn("Too many connection factories: further cache-asides have no protection.");
     }
+    return store;
   }
 
   /** Returns why a writer could not be adopted, or null. */
@@ -267,15 +304,20 @@ public final class Adoption implements AutoCloseable {
     return refusals.get(unwrapped(writer).getClass());
   }
 
-  /** Runs an action for each store, including those that are opened later. */
-  public void forEveryStore(Consumer<AdoptedStore> action) {
+  /**
+   * Runs an action for each store, including those that are opened later. Only its first step may
+   * look up beans.
+   */
+  public void forEveryStore(Function<RedisConnectionFactory, Consumer<AdoptedStore>> action) {
+    List<AdoptedStore> open;
     lock.lock();
     try {
       onOpened = action;
-      stores.values().forEach(action);
+      open = stores();
     } finally {
       lock.unlock();
     }
+    open.forEach(store -> action.apply(store.factory()).accept(store));
   }
 
   public List<AdoptedStore> stores() {

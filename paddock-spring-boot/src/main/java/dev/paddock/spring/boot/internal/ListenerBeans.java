@@ -1,0 +1,102 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+
+/**
+ * The listener beans of an engine that may open before they exist. They are not fetched ahead,
+ * because they and their meter registry may depend on the bean that is starting.
+ */
+public final class ListenerBeans<L> {
+  private static final int MAX_EARLY_EVENTS = 10_000;
+
+  private final ObjectProvider<L> provider;
+  private final boolean anyDefined;
+  private final Queue<Consumer<List<L>>> pending = new ArrayDeque<>();
+  private final AtomicInteger earlyEvents = new AtomicInteger();
+  private final AtomicBoolean reported = new AtomicBoolean();
+  private volatile @Nullable List<L> listeners;
+
+  public ListenerBeans(ListableBeanFactory beans, Class<L> type) {
+    this.provider = beans.getBeanProvider(type);
+    this.anyDefined =
+        BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false).length > 0;
+  }
+
+  /**
+   * Returns what an engine registers: the beans, or until they exist a relay that calls {@link
+   * #emit}.
+   */
+  public List<L> orRelay(L relay) {
+    List<L> known = listeners;
+    if (known != null) {
+      return known;
+    }
+    return anyDefined ? List.of(relay) : List.of();
+  }
+
+  /** Passes an event to each listener, or keeps it until they exist. */
+  public void emit(Consumer<L> event) {
+    List<L> known = listeners;
+    if (known != null) {
+      deliver(event, known);
+    } else if (earlyEvents.incrementAndGet() <= MAX_EARLY_EVENTS) {
+      whenStarted(all -> deliver(event, all));
+    }
+  }
+
+  private void deliver(Consumer<L> event, List<L> all) {
+    for (L listener : all) {
+      try {
+        event.accept(listener);
+      } catch (Throwable e) {
+        if (reported.compareAndSet(false, true)) {
+          Logs.of(ListenerBeans.class)
+              .warn(
+                  "listener " + listener.getClass().getName() + " threw; this is reported once", e);
+        }
+      }
+    }
+  }
+
+  /** Runs an action as soon as the listeners exist, in order with the events. */
+  public void whenStarted(Consumer<List<L>> action) {
+    List<L> known;
+    synchronized (pending) {
+      known = listeners;
+      if (known == null) {
+        pending.add(action);
+        return;
+      }
+    }
+    action.accept(known);
+  }
+
+  /** Looks the listeners up, and passes on what they have missed. */
+  public void start() {
+    List<L> found = provider.orderedStream().toList();
+    while (true) {
+      Consumer<List<L>> next;
+      synchronized (pending) {
+        next = pending.poll();
+        if (next == null) {
+          listeners = found;
+          return;
+        }
+      }
+      next.accept(found);
+    }
+  }
+}
