@@ -358,7 +358,7 @@ public final class PaddockAutoConfiguration {
       return new PaddockCacheManager(
           new ManagedCaches(
               paddock,
-              !interception.switchesOwnCachesOff(),
+              interception::switchesOwnCachesOff,
               properties,
               methods,
               codecs,

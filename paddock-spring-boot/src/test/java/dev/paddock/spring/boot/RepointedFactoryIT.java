@@ -8,9 +8,12 @@ import static dev.paddock.spring.boot.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.Cache;
 import dev.paddock.Paddock;
+import dev.paddock.StoreException;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.Library.Shape;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.SQLException;
@@ -20,11 +23,18 @@ import java.util.UUID;
 import java.util.function.Function;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.Lifecycle;
 import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -38,11 +48,20 @@ final class RepointedFactoryIT {
     redis.close();
   }
 
-  private static void repoint(Instance app, int database) {
-    var factory = app.context.getBean(LettuceConnectionFactory.class);
-    factory.stop();
-    factory.getStandaloneConfiguration().setDatabase(database);
-    factory.start();
+  private void repoint(Instance app, int database) {
+    repoint(app, redis.port(), database);
+  }
+
+  private static void repoint(Instance app, int port, int database) {
+    var factory = app.context.getBean(RedisConnectionFactory.class);
+    ((Lifecycle) factory).stop();
+    FactoryStores.standalone(factory).setPort(port);
+    FactoryStores.standalone(factory).setDatabase(database);
+    if (factory instanceof JedisConnectionFactory jedis) {
+      // A restart alone keeps its database.
+      jedis.afterPropertiesSet();
+    }
+    ((Lifecycle) factory).start();
   }
 
   @Test
@@ -109,6 +128,80 @@ final class RepointedFactoryIT {
       assertThat(app.library.find("1", () -> "evicted")).isEqualTo("evicted");
       old.release();
       assertThat(load.join()).isEqualTo("old");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lettuce,false", "lettuce,true", "jedis,false"})
+  @Tag("ci")
+  @ExtendWith(OutputCaptureExtension.class)
+  void ownManager_stopsCaching_andItsWritesFollowTheFactory(
+      String client, boolean otherServer, CapturedOutput log) {
+    try (RedisServerProcess other = RedisServerProcess.start();
+        Instance app =
+            new Instance(
+                redis.port(),
+                "spring.data.redis.client-type=" + client,
+                "paddock.defaults.near-max-entries=10",
+                "paddock.defaults.near-time-to-live=1m");
+        Instance north = new Instance(redis.port());
+        Instance south =
+            otherServer
+                ? new Instance(other.port())
+                : new Instance(redis.port(), "spring.data.redis.database=1")) {
+      for (String id : List.of("read", "put", "evicted")) {
+        app.library.find(id, () -> "north");
+        assertThat(app.library.find(id, () -> "miss")).isEqualTo("north");
+        south.library.find(id, () -> "south");
+      }
+      HeldQuery old = new HeldQuery(() -> "north");
+      var load = later(() -> app.library.find("loading", old));
+      old.awaitRuns(1);
+
+      repoint(app, otherServer ? other.port() : redis.port(), otherServer ? 0 : 1);
+
+      assertThat(app.cache("books").get("read")).isNull();
+      for (Shape shape : Shape.values()) {
+        assertThat(shape.read(app.library, "read", () -> "own")).isEqualTo("own");
+      }
+      assertThat(app.library.find("loading", () -> "own")).isEqualTo("own");
+      assertThat(log).containsOnlyOnce("another server or database now");
+      old.release();
+      assertThat(load.join()).isEqualTo("north");
+      assertThat(south.cache("books").get("loading")).isNull();
+
+      app.library.save("put", "saved");
+      app.library.evict("evicted");
+      assertThat(south.library.find("put", () -> "saved")).isEqualTo("saved");
+      assertThat(south.cache("books").get("evicted")).isNull();
+      assertThat(south.cache("books").get("read")).isNotNull();
+      app.library.evictAll();
+      Instance.eventually(() -> south.cache("books").get("read") == null);
+      for (String id : List.of("read", "put", "evicted")) {
+        assertThat(north.library.find(id, () -> "miss")).isEqualTo("north");
+      }
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void ownManager_whoseFirstServerIsGone_replaysAClearThatTheNewOneRefused() {
+    try (RedisServerProcess other = RedisServerProcess.start();
+        Instance app = new Instance(redis.port());
+        Instance south = new Instance(other.port())) {
+      south.library.find("1", () -> "south");
+      other.console().command("ACL", "SETUSER", "default", "-eval", "-evalsha");
+      repoint(app, other.port(), 0);
+      redis.close();
+
+      assertThatThrownBy(() -> app.cache("books").clear()).isInstanceOf(StoreException.class);
+      other.console().command("ACL", "SETUSER", "default", "+@all");
+
+      Instance.eventually(
+          () ->
+              south.library.find("1", () -> "cleared").equals("cleared")
+                  && ((Cache<?, ?>) app.cache("books").getNativeCache()).queuedInvalidations()
+                      == 0);
     }
   }
 

@@ -4,7 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.aot;
 
+import dev.paddock.spi.FillStore;
 import dev.paddock.spi.LeaseStoreProvider;
+import dev.paddock.spi.MarkerStore;
 import dev.paddock.spi.StoreProvider;
 import dev.paddock.spring.boot.internal.Artifacts;
 import dev.paddock.spring.boot.internal.Capabilities;
@@ -64,6 +66,10 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
         .registerTypeIfPresent(
             loader, FactoryStores.LETTUCE, type -> type.withField("configuration"));
     registerAdoption(hints, loader);
+    for (Class<?> store : List.of(FillStore.class, MarkerStore.class)) {
+      hints.proxies().registerJdkProxy(store);
+      hints.reflection().registerType(store, MemberCategory.INVOKE_PUBLIC_METHODS);
+    }
     registerProbes(hints, loader);
     registerSessions(hints, loader);
   }

@@ -34,7 +34,7 @@ public final class FactoryStores {
   private static final String ONE_DATABASE =
       "the Paddock bean and locks bypass it, and use one database for all callers";
 
-  private static final String NO_CACHING =
+  static final String NO_CACHING =
       "Paddock's own cache manager caches nothing, and each call runs its method. Set"
           + " spring.cache.type=redis to use Spring's manager, which Paddock protects";
 
@@ -53,10 +53,29 @@ public final class FactoryStores {
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
     RedisConnectionFactory target = target(factory, interception, forManager);
-    return target != null && lendsConnections(target, interception)
-        ? (environment, options) ->
-            RedisFillStore.open(new FactoryTransport(target, environment), environment, options)
-        : PaddockConnections.store(target);
+    if (target == null) {
+      return PaddockConnections.store(null);
+    }
+    StoreFactory lent =
+        (environment, options) ->
+            RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
+    boolean lends = lendsConnections(target, interception);
+    StoreFactory usual = lends ? lent : PaddockConnections.store(target);
+    if (!forManager || interception.switchesOwnCachesOff()) {
+      return usual;
+    }
+    Repointing repointing = new Repointing(target);
+    interception.ownCachesOff = repointing::hasHappened;
+    // Opening is retried, and the first server may never answer.
+    return (environment, options) ->
+        lends || repointing.hasHappened()
+            ? lent.open(environment, options)
+            : FollowingStore.of(
+                usual.open(environment, options),
+                repointing,
+                () ->
+                    RedisFillStore.openAsync(
+                        new FactoryTransport(target, environment), environment, options));
   }
 
   /** Locks are renewed on any thread, so they follow the same rule. */
@@ -78,7 +97,7 @@ public final class FactoryStores {
     String obstacle = interception.obstacle(unwrapped);
     if (obstacle != null && (isLettuce(unwrapped) || isJedisOrRedisson(unwrapped))) {
       if (forManager) {
-        interception.ownCachesOff = true;
+        interception.ownCachesOff = () -> true;
       }
       Logs.of(FactoryStores.class)
           .warn(Interception.explain(unwrapped, obstacle, forManager ? NO_CACHING : ONE_DATABASE));

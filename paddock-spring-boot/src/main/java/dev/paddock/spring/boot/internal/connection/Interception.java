@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
@@ -66,7 +67,7 @@ public final class Interception {
   private final ListableBeanFactory beans;
   private final Set<String> trusted;
   private final Set<String> reported = ConcurrentHashMap.newKeySet();
-  volatile boolean ownCachesOff;
+  volatile BooleanSupplier ownCachesOff = () -> false;
 
   public Interception(ListableBeanFactory beans, Collection<String> trusted) {
     this.beans = beans;
@@ -77,7 +78,7 @@ public final class Interception {
    * Whether Paddock's own manager has a factory that it cannot follow, and so must read nothing.
    */
   public boolean switchesOwnCachesOff() {
-    return ownCachesOff;
+    return ownCachesOff.getAsBoolean();
   }
 
   private static boolean isIn(Class<?> type, Method method) {

@@ -13,6 +13,8 @@
  *       lost.
  *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} make a store of a
  *       factory. {@code PrimaryScript} supports older versions of Lettuce.
+ *   <li>{@code Repointing} stops Paddock's own manager from caching when its factory moves, and
+ *       {@code FollowingStore} takes its writes along.
  * </ul>
  */
 @NullMarked

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   private final Paddock paddock;
   private final PaddockProperties properties;
-  private final boolean enabled;
+  private final BooleanSupplier off;
   private final CacheMethods methods;
   private final ValueCodecs codecs;
   private final List<PaddockCacheCustomizer> customizers;
@@ -56,7 +57,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
 
   public ManagedCaches(
       Paddock paddock,
-      boolean enabled,
+      BooleanSupplier off,
       PaddockProperties properties,
       CacheMethods methods,
       ValueCodecs codecs,
@@ -64,7 +65,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
       Supplier<CacheErrorHandler> errors,
       ClassLoader loader) {
     this.paddock = paddock;
-    this.enabled = enabled;
+    this.off = off;
     this.properties = properties;
     this.methods = methods;
     this.codecs = codecs;
@@ -145,7 +146,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     if (hasPool) {
       Coordinator.of(cache).reservePermits();
     }
-    if (!enabled) {
+    if (off.getAsBoolean()) {
       cache.setEnabled(false);
     } else if (!standardKeys && spring.computesPrefix()) {
       cache.setEnabled(false);
@@ -173,7 +174,8 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
             tagged ? keys::currentTag : () -> null,
             computedTtl ? spring : null,
             setting(name, PaddockProperties.CacheSettings::getTransactionAware, true),
-            () -> outbox);
+            () -> outbox,
+            off);
     return new SpringCache(
         name, cache, types, policy, new TransactionalReads(name, methods), errors);
   }

@@ -28,6 +28,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,6 +65,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * @param ttlFunction the source of each entry's TTL, if that is computed
    * @param transactionAware whether changes wait for the commit
    * @param outbox records changes in the caller's transaction
+   * @param off whether stored values may be those of another database
    */
   record Policy(
       CallOptions<Object, Object> options,
@@ -71,7 +73,8 @@ public final class SpringCache implements Cache, NativeCaching {
       Supplier<@Nullable String> prefixTag,
       @Nullable RedisCacheSettings ttlFunction,
       boolean transactionAware,
-      Supplier<OutboxRecorder> outbox) {}
+      Supplier<OutboxRecorder> outbox,
+      BooleanSupplier off) {}
 
   SpringCache(
       String name,
@@ -95,6 +98,7 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public Object getNativeCache() {
+    disableIfOff();
     return cache;
   }
 
@@ -171,8 +175,16 @@ public final class SpringCache implements Cache, NativeCaching {
     return value instanceof NullValue ? null : value;
   }
 
+  /** Every read starts here. */
   Object bind(Object key) {
+    disableIfOff();
     return policy.keys.apply(key);
+  }
+
+  private void disableIfOff() {
+    if (policy.off.getAsBoolean()) {
+      cache.setEnabled(false);
+    }
   }
 
   private boolean mayStore() {

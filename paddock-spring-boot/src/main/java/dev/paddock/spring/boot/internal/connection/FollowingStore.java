@@ -1,0 +1,111 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.connection;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spi.FillStore;
+import dev.paddock.spi.MarkerStore;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Changes from Paddock's own connections to the factory's once that is repointed. Other instances
+ * may cache in the new database, so evictions, replays and the outbox must reach it.
+ */
+final class FollowingStore {
+  private final FillStore own;
+  private final Repointing repointing;
+  private final Supplier<CompletionStage<? extends FillStore>> opener;
+  private final AtomicReference<CompletableFuture<FillStore>> lent =
+      new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
+  private final FillStore adopted = view(FillStore.class, FillStore::adopted);
+  private final MarkerStore markers =
+      view(MarkerStore.class, store -> requireNonNull(store.markers()));
+  private volatile boolean closed;
+
+  private FollowingStore(
+      FillStore own, Repointing repointing, Supplier<CompletionStage<? extends FillStore>> opener) {
+    this.own = own;
+    this.repointing = repointing;
+    this.opener = opener;
+  }
+
+  static FillStore of(
+      FillStore own, Repointing repointing, Supplier<CompletionStage<? extends FillStore>> opener) {
+    return new FollowingStore(own, repointing, opener).view(FillStore.class, store -> store);
+  }
+
+  private <T> T view(Class<T> type, Function<FillStore, T> part) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, args) -> invoke(part, proxy, method, args)));
+  }
+
+  private @Nullable Object invoke(
+      Function<FillStore, ?> part, Object proxy, Method method, Object[] args) throws Throwable {
+    return switch (method.getName()) {
+      case "equals" -> proxy == args[0];
+      case "hashCode" -> System.identityHashCode(proxy);
+      case "adopted" -> adopted;
+      case "markers" -> adopted.equals(proxy) ? null : markers;
+      case "close" -> {
+        closed = true;
+        own.close();
+        yield attempt().thenAccept(FillStore::close);
+      }
+      default ->
+          closed || !repointing.hasHappened()
+              ? ReflectionUtils.invokeMethod(method, part.apply(own), args)
+              : follow(part, proxy, method, args);
+    };
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // The proxy's caller gets it as a stage.
+  private @Nullable Object follow(
+      Function<FillStore, ?> part, Object proxy, Method method, Object[] args) throws Throwable {
+    if (method.getReturnType() == CompletionStage.class) {
+      return open()
+          .thenCompose(
+              store ->
+                  (CompletionStage<?>)
+                      requireNonNull(
+                          ReflectionUtils.invokeMethod(method, part.apply(store), args)));
+    }
+    FillStore store = attempt().exceptionally(failure -> own).getNow(own);
+    // What cannot wait for the connection has a default, or is only a clock or a subscription.
+    return store.equals(own) && method.isDefault()
+        ? InvocationHandler.invokeDefault(proxy, method, args)
+        : ReflectionUtils.invokeMethod(method, part.apply(store), args);
+  }
+
+  private CompletableFuture<FillStore> attempt() {
+    return requireNonNull(lent.get());
+  }
+
+  /** Starts an attempt unless one is in progress or has succeeded. */
+  private CompletableFuture<FillStore> open() {
+    CompletableFuture<FillStore> last = attempt();
+    if (last.isCompletedExceptionally()) {
+      CompletableFuture<Boolean> chosen = new CompletableFuture<>();
+      if (lent.compareAndSet(
+          last, chosen.thenCompose(go -> opener.get().thenApply(store -> store)))) {
+        // Either close() sees this attempt, or the attempt sees that it is too late.
+        var unused = closed ? chosen.cancel(false) : chosen.complete(true);
+      }
+    }
+    return attempt();
+  }
+}
