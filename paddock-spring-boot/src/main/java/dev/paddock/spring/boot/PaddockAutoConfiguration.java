@@ -178,8 +178,7 @@ public final class PaddockAutoConfiguration {
                   builder(properties, listeners.orRelay(relay), customizing.get());
               boolean hasPool = LoadLimits.hasPool(beans);
               return route -> {
-                AdoptedStore store =
-                    new AdoptedStore(route, properties, modes, builder, List.of(), hasPool);
+                AdoptedStore store = new AdoptedStore(route, properties, modes, builder, hasPool);
                 listeners.whenStarted(all -> SpringMeters.monitor(all, store.paddock()));
                 return store;
               };

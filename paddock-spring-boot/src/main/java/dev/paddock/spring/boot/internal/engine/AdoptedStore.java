@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.Paddock;
-import dev.paddock.PaddockListener;
 import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.redis.AdoptedForm;
@@ -13,13 +12,11 @@ import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.SpringMeters;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.ReplicaReads;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,7 +56,6 @@ public final class AdoptedStore {
       PaddockProperties properties,
       ProtectionSwitch protection,
       Paddock.Builder builder,
-      List<PaddockListener> listeners,
       boolean hasPool) {
     this.hasPool = hasPool;
     this.route = route;
@@ -85,7 +81,6 @@ public final class AdoptedStore {
       close();
       throw e;
     }
-    SpringMeters.monitor(listeners, paddock);
   }
 
   /** Returns what a front keeps for each store. */
