@@ -5,6 +5,7 @@
 package dev.paddock.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.jdbc.Outbox;
 import java.io.IOException;
@@ -64,6 +65,7 @@ final class OutboxDatabase implements AutoCloseable {
                             row.getString("state"),
                             row.getString("created_at"),
                             row.getString("due_at")));
+    assertThat(rows).as("rows for %s", script).isNotEmpty();
     try (InputStream ddl = Outbox.class.getResourceAsStream("outbox-h2.sql")) {
       Files.writeString(script, new String(ddl.readAllBytes(), UTF_8) + String.join("", rows));
     }

@@ -12,11 +12,15 @@ import dev.paddock.Paddock;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.testkit.RedisServerProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.util.List;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -109,10 +113,21 @@ final class OutboxRecording {
       application.put("overwritten", "put");
       application.put("put", "put");
       application.products.clearOffers();
-      OutboxDatabase.save(
-          DataSourceUtils.getConnection(database.dataSource),
-          directory.resolve(manager.files() + ".sql"));
-      transactions.rollback(transaction);
+      // Runs after Paddock's own listener, which inserts the rows.
+      transactions.addListener(
+          new TransactionExecutionListener() {
+            @Override
+            public void beforeCommit(TransactionExecution committing) {
+              try {
+                OutboxDatabase.save(
+                    DataSourceUtils.getConnection(database.dataSource),
+                    directory.resolve(manager.files() + ".sql"));
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            }
+          });
+      transactions.commit(transaction);
     }
   }
 }
