@@ -5,7 +5,7 @@
 # shellcheck shell=bash disable=SC2034
 source build/project.sh
 
-released_commit=b84a321f9c9db27a97dde4a28adf76901965f24d
+released_commit=f547101e86d67e2f3b56a30ab92cb448ac121119
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/paddock-build
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 short_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)

@@ -195,8 +195,11 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
 
   @Override
   public void failLoad() {
+    failLoad(new IOException("the source is down"));
+  }
+
+  void failLoad(Exception failure) {
     Load load = loads.pop();
-    IOException failure = new IOException("the source is down");
     load.source.completeExceptionally(failure);
     assertThatThrownBy(() -> await(load.call)).hasRootCause(failure);
   }

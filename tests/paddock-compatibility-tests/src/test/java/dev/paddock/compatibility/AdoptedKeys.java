@@ -17,6 +17,8 @@ import org.springframework.data.redis.serializer.RedisSerializer;
 record AdoptedKeys(RedisConsole redis) {
   private static final int AWAITED = 112;
   private static final int NOTE = 216;
+  private static final int TALLY = 250;
+  private static final int EXCLUSIVE = 267;
 
   /** The value that Spring would read, or null. */
   Object value(String key) {
@@ -47,6 +49,20 @@ record AdoptedKeys(RedisConsole redis) {
 
   boolean isAnyAwaited() {
     return leaseRecords().stream().anyMatch(record -> record.startsWith("1", AWAITED));
+  }
+
+  String epoch(String key) {
+    return leaseRecord(key).split(" ", -1)[1];
+  }
+
+  /** The digits of the tally, or an empty string. */
+  String tally(String key) {
+    String record = leaseRecord(key);
+    return record.length() < TALLY + 16 ? "" : record.substring(TALLY, TALLY + 16);
+  }
+
+  boolean isExclusive(String key) {
+    return leaseRecord(key).startsWith("1", EXCLUSIVE);
   }
 
   /** The last digits of the note: two for the earlier hedges, and one for the phase. */

@@ -48,7 +48,7 @@ final class LeaseFieldsGoldenFilesIT {
   @Test
   void noteOfAnOverdueHedge_startsTheSecondHedge() {
     release.snapshot("notes.json").olderBy(Duration.ofMinutes(1)).restore(redis.console());
-    String epoch = keys.leaseRecord("hedged::key").split(" ", -1)[1];
+    String epoch = keys.epoch("hedged::key");
 
     application.startLoad("withHedging", "key");
     try {

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Records what loads leave in Redis: notes, early refreshes, and the signals of each front. */
+/** Records what loads leave in Redis: the optional lease fields, and the signals of each front. */
 final class LoadRecording {
   /** One script, because a signal may last for only a millisecond. */
   private static final String READ_SIGNAL =
@@ -28,6 +28,7 @@ final class LoadRecording {
     try (RedisServerProcess redis = RedisServerProcess.start();
         AdoptedApplication application = Front.ADOPTED.start(redis.uri())) {
       writeRefresh(application, redis.console(), directory);
+      writeExclusive(application, redis.console(), directory);
       writeNotes(application, redis.console(), directory);
     }
     for (Front front : Front.values()) {
@@ -46,6 +47,20 @@ final class LoadRecording {
     // Calls hit until the value is due.
     await().atMost(TIMEOUT).untilAsserted(() -> application.startLoad("withEarlyRefresh", "key"));
     RedisSnapshot.take(redis, "*refreshed::*").save(directory.resolve("early-refresh.json"));
+  }
+
+  private static void writeExclusive(
+      AdoptedApplication application, RedisConsole redis, Path directory) throws IOException {
+    var snapshot = new CompletableFuture<RedisSnapshot>();
+    application.products.blocking(
+        "key",
+        () -> {
+          application.evict("key");
+          await().atMost(TIMEOUT).until(() -> new AdoptedKeys(redis).isExclusive("products::key"));
+          snapshot.complete(RedisSnapshot.take(redis, "*products::key"));
+          return CompletableFuture.completedFuture("old");
+        });
+    snapshot.join().save(directory.resolve("exclusive.json"));
   }
 
   private static void writeNotes(AdoptedApplication application, RedisConsole redis, Path directory)

@@ -75,7 +75,7 @@ final class MixedHerdIT {
     assumeFalse(method.startsWith("sync"), "a sync method caches its null");
     startHerd("found");
     assertThat(first.finishLoad(null)).isNull();
-    // A release shares the null within its own process.
+    // The third release shares the null within its own process.
     assertThat(answers(first)).isSubsetOf("null", "found");
     assertThat(answers(second)).containsOnly("found");
   }

@@ -22,10 +22,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** This version shares the change log with a release's script, and row states with its relay. */
+@ParameterizedClass
+@EnumSource(value = Release.class, from = "THIRD")
 final class OutboxBesideReleaseIT {
   @AutoClose private final RedisServerProcess redis = RedisServerProcess.start();
 
@@ -38,10 +42,15 @@ final class OutboxBesideReleaseIT {
           .build();
 
   private final ChangeLog log = ChangeLog.open(paddock);
+  private final Release release;
+
+  OutboxBesideReleaseIT(Release release) {
+    this.release = release;
+  }
 
   /** Sends the release's script, and returns the time of the subject's last change. */
   private long released(char request, String subject) throws IOException {
-    String script = Files.readString(Release.THIRD.file("change-log.lua"));
+    String script = Files.readString(release.file("change-log.lua"));
     String hash = RawValues.digest(subject.getBytes(UTF_8)).substring(0, 16);
     String reply =
         redis.console().text("EVAL", script, "1", ChangeLog.KEY, request + hash + "0".repeat(16));

@@ -9,6 +9,7 @@ import dev.paddock.jdbc.FenceTable;
 import dev.paddock.testkit.RedisConsole;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -19,6 +20,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.cache.CacheManager;
 
 /** Writes the golden files with the Paddock on the class path. Run it only on a release. */
@@ -63,7 +65,16 @@ public final class Recorder {
     writeAdoptedNames(directory);
     writeAdoptedData(directory);
     LoadRecording.write(directory);
+    TallyRecording.write(directory);
     OutboxRecording.write(directory);
+    Files.write(directory.resolve("change-log.lua"), changeLogScript());
+  }
+
+  /** The script as it is sent to Redis, which no public API returns. */
+  private static byte[] changeLogScript() throws ReflectiveOperationException {
+    Field field = Class.forName("dev.paddock.redis.ChangeLogCalls").getDeclaredField("SCRIPT");
+    field.setAccessible(true);
+    return (byte[]) new DirectFieldAccessor(field.get(null)).getPropertyValue("text");
   }
 
   /** Leaves out a field's bare name if it is also listed with its type. */

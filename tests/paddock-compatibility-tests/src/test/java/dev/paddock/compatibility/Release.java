@@ -23,7 +23,10 @@ enum Release {
   SECOND("1af52db5c5a24924f2fa7626143f3e9ef26ece48"),
 
   /** Added cache-aside, coordinated caches, notes, early refresh and the change log. */
-  THIRD("b84a321f9c9db27a97dde4a28adf76901965f24d");
+  THIRD("b84a321f9c9db27a97dde4a28adf76901965f24d"),
+
+  /** Added tallies and exclusive lease records. */
+  FOURTH("f547101e86d67e2f3b56a30ab92cb448ac121119");
 
   final String commit;
 

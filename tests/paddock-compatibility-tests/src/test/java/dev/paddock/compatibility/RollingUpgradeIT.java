@@ -33,7 +33,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "SECOND, true",
   "SECOND, false",
   "THIRD, true",
-  "THIRD, false"
+  "THIRD, false",
+  "FOURTH, true",
+  "FOURTH, false"
 })
 final class RollingUpgradeIT {
   private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
