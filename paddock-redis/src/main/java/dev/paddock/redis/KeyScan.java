@@ -4,6 +4,8 @@
  */
 package dev.paddock.redis;
 
+import dev.paddock.redis.internal.KeyScanner;
+import dev.paddock.internal.async.Completions;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.StoreException;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists adopted values or their lease records, on one primary after the other. A cursor is the
- * primary's first slot and its own cursor. SCAN runs in a script, which a transport can route.
+ * primary's first slot and its own cursor. A transport that is no {@link KeyScanner} runs SCAN in a script.
  */
 record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean leased) {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
@@ -44,23 +46,32 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
 
   private CompletionStage<KeyPage> step(int slot, String cursor) {
     byte[] values = ValueForm.ADOPTED.valueKey(pattern);
-    return scripts.call(
-        SCRIPT,
-        "SCAN",
-        pattern,
-        new byte[][] {keyIn(slot)},
-        new byte[][] {
-          cursor.getBytes(ISO_8859_1), leased ? AdoptedForm.leasePattern(values) : values
-        },
-        (reply, clock) -> {
-          if (reply == null || reply.isEmpty()) {
-            throw new Replies.Undecodable("expected a cursor");
+    byte[][] args = {
+      bytes(cursor), bytes("MATCH"), leased ? AdoptedForm.leasePattern(values) : values, bytes("COUNT"), bytes("1000")
+    };
+    return send(keyIn(slot), args).handle(
+        (reply, error) -> {
+          if (error != null) {
+            throw Failures.of("SCAN", pattern, Completions.unwrapAll(error));
+          }
+          if (reply.isEmpty()) {
+            throw Failures.undecodable("SCAN", pattern, "expected a cursor");
           }
           String next = new String(reply.get(0), ISO_8859_1);
           return new KeyPage(
               reply.stream().skip(1).map(key -> leased ? valueKey(key) : key).toList(),
               next.equals("0") ? nextServer(slot) : slot + " " + next);
         });
+  }
+
+  private CompletionStage<List<byte[]>> send(byte[] key, byte[][] args) {
+    var sent = transport instanceof KeyScanner scanner ? scanner.scan(key, args) : null;
+    return sent != null ? sent : scripts.call(
+        SCRIPT, "SCAN", pattern, new byte[][] {key}, args, (reply, clock) -> reply == null ? List.of() : reply);
+  }
+
+  private static byte[] bytes(String text) {
+    return text.getBytes(ISO_8859_1);
   }
 
   /** Shaped like a lease record of the pattern's keys, which the ACL permits. */

@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
+import dev.paddock.redis.internal.KeyScanner;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
@@ -28,7 +29,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * Commands over blocking sockets: on the caller's own thread where it waits anyway and a connection
  * is at hand, else on one of a few threads.
  */
-final class JedisTransport implements RedisTransport {
+final class JedisTransport implements RedisTransport, KeyScanner {
   private static final long CLOSE_MILLIS = 5_000;
 
   private final Workers workers;
@@ -130,6 +131,11 @@ final class JedisTransport implements RedisTransport {
           return all;
         };
     return router.send(keys[0], command(keys[0], type, words, Replies::flattened));
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
+return router.sendKeyless(key, command(key, Command.GET, mode -> new byte[][] {key}, Replies::value), command(key, Command.SCAN, mode -> args, Replies::flattened));
   }
 
   @Override

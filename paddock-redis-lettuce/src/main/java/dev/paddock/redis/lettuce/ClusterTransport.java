@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.RedisUriText;
@@ -32,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A Redis Cluster: one connection for commands to each master in use, and one for its hints. */
-final class ClusterTransport implements RedisTransport, Router.Servers<ClusterNode> {
+final class ClusterTransport implements RedisTransport, KeyScanner, Router.Servers<ClusterNode> {
   /*
    * Lettuce connects to nodes and learns the topology; who gets a command, and what an answer means
    * for it, is decided by Router. Lettuce's own routing knows neither TRYAGAIN nor the rules of Link
@@ -125,6 +126,11 @@ final class ClusterTransport implements RedisTransport, Router.Servers<ClusterNo
           }
           return new Call<>(owner, type, new BulkListOutput(), words);
         });
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
+return router.sendKeyless(key, routed((owner, alone) -> LettuceTransport.getCall(owner, key)), routed((owner, alone) -> LettuceTransport.scanCall(owner, args)));
   }
 
   @Override

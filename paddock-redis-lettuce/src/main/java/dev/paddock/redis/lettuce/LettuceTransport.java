@@ -4,6 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.ReplicaAcks;
 import dev.paddock.redis.internal.ConnectionPolicy;
@@ -40,7 +41,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** One Redis server, over one connection for commands and one for subscriptions. */
-final class LettuceTransport implements RedisTransport, ReplicaAcks {
+final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks {
 
   private static final long CLOSE_SECONDS = 5;
 
@@ -165,6 +166,15 @@ final class LettuceTransport implements RedisTransport, ReplicaAcks {
       ProtocolKeyword type, CommandArgs<byte[], byte[]> command, byte[][] keys, byte[][] args) {
     command.add(keys.length).addKeys(keys).addValues(args);
     return link.send(new Call<>(link, type, new BulkListOutput(), command));
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
+return link.send(scanCall(link, args));
+  }
+
+  static Call<List<byte[]>> scanCall(Call.Owner owner, byte[][] args) {
+    return new Call<>(owner, CommandType.SCAN, new BulkListOutput(), Call.args().addValues(args));
   }
 
   @Override

@@ -79,6 +79,11 @@ public final class ManagedEndpoint implements AutoCloseable {
                 : withScript(words, lua -> lua.replaceAll("(redis.pcall|read)\\('TIME'\\)", time));
   }
 
+  /** Lets a SCAN inside a script find nothing, as if the script ran on an empty shard. */
+  public void hideKeysFromScripts() {
+    commands = words -> withScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
+  }
+
   /** Reports another version in INFO, such as {@code 6.0}. */
   public void reportVersion(String version) {
     replies = chunk -> chunk.replaceAll("redis_version:\\d\\.\\d", "redis_version:" + version);

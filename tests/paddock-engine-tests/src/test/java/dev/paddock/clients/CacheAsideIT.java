@@ -4,6 +4,7 @@
  */
 package dev.paddock.clients;
 
+import dev.paddock.testkit.internal.ManagedEndpoint;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -559,5 +560,30 @@ final class CacheAsideIT extends ClientSuite {
     aside.deleteMatching("?");
     keys.forEach(key -> aside.get(key, TTL, () -> elsewhere(() -> aside.deleteMatching("?"))));
     assertThat(keys).map(key -> aside.get(key, TTL, () -> "last")).containsOnly("last");
+  }
+
+  @Test
+  void deleteMatching_whereScriptsSeeAnotherShard_findsAllKeys() throws IOException {
+    ManagedEndpoint endpoint = closing(new ManagedEndpoint(server.port()));
+    endpoint.hideKeysFromScripts();
+    IntStream.range(0, 2_500).forEach(i -> redis.command("SET", (i % 50 == 0 ? "user:" : "team:") + i, "old"));
+
+    paddock(endpoint.uri()).cacheAside("users", Codecs.string()).build().deleteMatching("user:*");
+
+    assertThat(redis.command("KEYS", "user:*")).isEqualTo(List.of());
+    assertThat(redis.command("DBSIZE")).isEqualTo(2_450L);
+  }
+
+  @Test
+  void deleteMatching_whileAPrimarysFirstSlotMoves_scansEveryPrimary() {
+    RedisClusterProcess cluster = closing(RedisClusterProcess.start());
+    CacheAside<String, String> aside = paddock(cluster.uri()).cacheAside("users", Codecs.string()).build();
+    List<String> keys = List.of("a", "b", "c");
+    keys.forEach(key -> aside.put(key, "old", TTL));
+    cluster.migrate(0, cluster.otherMaster(0)).begin();
+
+    aside.deleteMatching("?");
+
+    assertThat(keys).map(key -> cluster.console().command("EXISTS", key)).containsOnly(0L);
   }
 }

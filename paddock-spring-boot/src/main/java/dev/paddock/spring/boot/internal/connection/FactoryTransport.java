@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
+import dev.paddock.redis.internal.KeyScanner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -36,7 +37,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The engine's commands on a {@link FactoryRoute}. */
-public final class FactoryTransport implements RedisTransport {
+public final class FactoryTransport implements RedisTransport, KeyScanner {
   /** A script, because clients disagree on the precision of TIME and on its node in a cluster. */
   private static final byte[] TIME =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
@@ -129,6 +130,18 @@ public final class FactoryTransport implements RedisTransport {
   }
 
   @Override
+  public @Nullable CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
+    RedisConnectionFactory factory = route.factory();
+    if (FactoryStores.mayBeCluster(factory)) {
+      // Spring cannot resume a SCAN on a chosen primary.
+      return null;
+    }
+    return send(null, Lane.BLOCKING,
+        redis -> reply(FactoryStores.isLettuce(factory) ? PrimaryScript.scan(factory, redis, args) : redis.execute("SCAN", args)),
+        () -> { throw new IllegalStateException("SCAN uses the blocking connection"); });
+  }
+
+  @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     if (key.length == 0 && FactoryStores.scriptsNeedKeys(route.factory())) {
       return send(
@@ -216,7 +229,7 @@ public final class FactoryTransport implements RedisTransport {
 
   private static List<byte[]> reply(@Nullable Object reply) {
     return reply instanceof List<?> parts
-        ? parts.stream().map(byte[].class::cast).toList()
+        ? parts.stream().flatMap(part -> reply(part).stream()).toList()
         : List.of((byte[]) requireNonNull(reply));
   }
 

@@ -18,20 +18,24 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * Old versions of Lettuce count their own EVAL and EVALSHA as reads, and send them to a replica. A
+ * Old versions of Lettuce count their own EVAL, EVALSHA and SCAN as reads, and send them to a replica. A
  * command that they do not know goes to the primary.
  */
 @SuppressWarnings("deprecation") // Old versions need the name() that an enum has.
 enum PrimaryScript implements ProtocolKeyword {
   EVAL,
-  EVALSHA;
+  EVALSHA,
+  SCAN;
 
   @Override
   public byte[] getBytes() {
     return name().getBytes(US_ASCII);
   }
 
-  @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
+  static Object scan(RedisConnectionFactory factory, RedisConnection connection, byte[][] args) {
+    return SCAN.send(factory, connection, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
+  }
+
   Object run(
       RedisConnectionFactory factory,
       RedisConnection connection,
@@ -40,10 +44,15 @@ enum PrimaryScript implements ProtocolKeyword {
       byte[][] args) {
     ByteArrayCodec codec = ByteArrayCodec.INSTANCE;
     var all = new CommandArgs<>(codec).add(script).add(keys.length).addKeys(keys).addValues(args);
+    return send(factory, connection, all);
+  }
+
+  @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
+  private Object send(RedisConnectionFactory factory, RedisConnection connection, CommandArgs<byte[], byte[]> all) {
     var commands = (BaseRedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
     try {
       return LettuceFutures.awaitOrCancel(
-          commands.dispatch(this, new NestedMultiOutput<>(codec), all),
+          commands.dispatch(this, new NestedMultiOutput<>(ByteArrayCodec.INSTANCE), all),
           FactoryStores.timeout(factory).toNanos(),
           NANOSECONDS);
     } catch (RuntimeException e) {
