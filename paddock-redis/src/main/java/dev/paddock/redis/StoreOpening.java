@@ -4,6 +4,11 @@
  */
 package dev.paddock.redis;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.List;
+import dev.paddock.redis.internal.AnyShard;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockException;
@@ -23,7 +28,6 @@ import java.util.function.Function;
 
 /** Opens a store over a transport: asks the server for its time, which shows that it answers. */
 final class StoreOpening {
-  private static final byte[] NO_KEY = {};
 
   private StoreOpening() {}
 
@@ -80,7 +84,6 @@ final class StoreOpening {
     requireNonNull(environment, "environment");
     Duration timeout = options.connectTimeout();
     CompletableFuture<S> opening = new CompletableFuture<>();
-    long sent = environment.nanoTime();
     Environment.Timer deadline =
         environment.schedule(
             () -> {
@@ -89,31 +92,13 @@ final class StoreOpening {
               }
             },
             timeout.toNanos());
-    CompletionStage<Long> reply;
-    try {
-      reply = transport.timeMicros(NO_KEY);
-    } catch (RuntimeException e) {
-      reply = CompletableFuture.failedFuture(e);
-    }
-    reply.whenComplete(
-        (micros, error) -> {
+    new AnyShard(keyOfEachServer(transport), environment::schedule).ask(key -> readClock(transport, environment, key))
+        .whenComplete((clocks, error) -> {
           deadline.cancel();
           try {
             if (error != null) {
               throw Failures.opening(Completions.unwrapAll(error));
             }
-            if (micros == null || micros < 0) {
-              throw new StoreException(
-                  "the Redis store can't be opened: unexpected reply to TIME", null, false);
-            }
-            long heard = environment.nanoTime();
-            ServerClocks clocks =
-                new ServerClocks(
-                    transport,
-                    environment,
-                    NO_KEY,
-                    ServerClocks.Sample.of(sent, heard, micros, 1),
-                    transport.nodeOf(NO_KEY));
             opening.complete(make.apply(clocks));
           } catch (RuntimeException e) {
             if (opening.completeExceptionally(Failures.opening(e))) {
@@ -122,6 +107,24 @@ final class StoreOpening {
           }
         });
     return opening;
+  }
+
+  private static List<String> keyOfEachServer(RedisTransport transport) {
+    Map<Object, String> keys = new LinkedHashMap<>();
+    AnyShard.KEYS.forEach(key -> keys.putIfAbsent(transport.nodeOf(key.getBytes(US_ASCII)), key));
+    return List.copyOf(keys.values());
+  }
+
+  /** Starts the clock estimates with the time of the server that has the key. */
+  private static CompletionStage<ServerClocks> readClock(RedisTransport transport, Environment environment, byte[] key) {
+    long sent = environment.nanoTime();
+    return transport.timeMicros(key).thenApply(micros -> {
+      if (micros == null || micros < 0) {
+        throw new StoreException("the Redis store can't be opened: unexpected reply to TIME", null, false);
+      }
+      var first = ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1);
+      return new ServerClocks(transport, environment, key, first, transport.nodeOf(key));
+    });
   }
 
   /** After what connecting has taken, if it was done before. */

@@ -24,11 +24,11 @@ import java.util.UUID;
  * roles: probes can use invalid arguments, change nothing, and run on any node.
  */
 final class PermissionCheck {
-  /** Arguments by command. KEY is an unused key; EVAL runs the script "return" with 0 keys. */
+  /** Arguments by command. KEY is an unused key; EVAL runs the script "return". */
   private static final Map<String, String> READS =
       Map.ofEntries(
-          entry("eval", "return 0"),
-          entry("evalsha", "0 0"),
+          entry("eval", "return 1 KEY"),
+          entry("evalsha", "0 1 KEY"),
           entry("time", ""),
           entry("role", ""),
           entry("asking", ""),
@@ -106,9 +106,9 @@ final class PermissionCheck {
   }
 
   private Finding.Level level(String rule) {
-    if (rule.startsWith("~pdk:changes:") || rule.contains("pdk:adopted:signal:")) {
-      // Signals serve only some caches. The other key is needed only where PUBLISH is sharded,
-      // and there the notification trial fails too.
+    if (rule.startsWith("~pdk:probe:") || rule.startsWith("~pdk:changes:") || rule.contains("pdk:adopted:signal:")) {
+      // Probes are optional, and signals serve only some caches. The changes key is needed only
+      // where PUBLISH is sharded, and there the notification trial fails too.
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")
@@ -119,7 +119,7 @@ final class PermissionCheck {
   private boolean isDenied(String template, String prefix) {
     String subject = template.substring(1);
     if (template.startsWith("+")) {
-      return isCommandDenied(subject, "pdk:lease:{0}:" + prefix + name);
+      return isCommandDenied(subject, subject.startsWith("eval") ? "pdk:probe:{0}" : "pdk:lease:{0}:" + prefix + name);
     }
     String example =
         subject.replace("{*}", "{0}").replace("PREFIX", "").replace("*", prefix + name);

@@ -4,6 +4,9 @@
  */
 package dev.paddock.redis.lettuce;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import java.util.Arrays;
+import dev.paddock.redis.internal.AnyShard;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.ConnectionPolicy;
@@ -53,6 +56,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final Topology topology;
   private final ConcurrentHashMap<String, ClusterNode> nodes = new ConcurrentHashMap<>();
   private final Router<ClusterNode> router;
+  private final AnyShard anyShard;
   private final ConnectionPolicy policy;
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -85,6 +89,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     this.hints =
         new ClusterHints(environment, secrets, commandNanos, client, connection, topology, this);
     this.router = new Router<>(environment, this, commandNanos);
+    this.anyShard = new AnyShard(AnyShard.KEYS, environment::schedule);
     this.policy = new ConnectionPolicy(environment);
     this.database = database;
   }
@@ -140,9 +145,12 @@ return router.sendKeyless(key, routed((owner, alone) -> LettuceTransport.getCall
         (owner, alone) -> new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
   }
 
-  /** Sends a command to any primary. */
+  /** Sends a command to any primary that answers. A probe key is replaced by one of that primary. */
   CompletionStage<List<byte[]>> command(String... words) {
-    return send(new byte[0], (owner, alone) -> Call.of(owner, words));
+    return anyShard.ask(key -> {
+      String[] own = Arrays.stream(words).map(word -> AnyShard.KEYS.contains(word) ? new String(key, US_ASCII) : word).toArray(String[]::new);
+      return send(key, (owner, alone) -> Call.of(owner, own));
+    });
   }
 
   /** Makes the object of a command, once for each time that it is sent. */

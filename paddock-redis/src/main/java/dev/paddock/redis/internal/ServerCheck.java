@@ -65,10 +65,12 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
 
   private static <E extends Exception> void probeScripts(Console<E> console, OpenFailures failures)
       throws E {
-    // An ACL may allow no key that is known here, but some services insist on one.
-    String reply = ask(console, "EVAL", PROBE, "0");
-    if (reply.startsWith("ERR")) {
-      reply = ask(console, "EVAL", PROBE, "1", "pdk:probe");
+    String reply = "";
+    for (String key : AnyShard.KEYS) {
+      reply = ask(console, "EVAL", PROBE, "1", key);
+      if (!reply.startsWith("MOVED")) {
+        break;
+      }
     }
     if (reply.startsWith("ERR unknown command")) {
       throw failures.unsuitable(" does not support EVAL: enable Lua scripting");

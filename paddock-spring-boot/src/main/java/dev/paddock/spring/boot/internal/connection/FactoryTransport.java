@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import dev.paddock.redis.internal.AnyShard;
 import dev.paddock.redis.internal.KeyScanner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
@@ -38,13 +40,15 @@ import reactor.core.publisher.Mono;
 
 /** The engine's commands on a {@link FactoryRoute}. */
 public final class FactoryTransport implements RedisTransport, KeyScanner {
-  /** A script, because clients disagree on the precision of TIME and on its node in a cluster. */
+  /** A script, because twemproxy answers TIME by closing the application's connection. */
   private static final byte[] TIME =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
 
   private static final Pattern ERROR_REPLY =
       Pattern.compile(
           "^(?:ERR|NO[A-Z]+|WRONG[A-Z]+|OOM|READONLY|BUSY|LOADING|MISCONF|[A-Z]+DOWN|TRYAGAIN|CROSSSLOT) .*");
+
+  private static final Pattern DENIED_KEY = Pattern.compile("NOPERM.* to access");
 
   private final FactoryRoute route;
   private final boolean ownsRoute;
@@ -56,6 +60,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private final ReturnType blockingReply;
 
   private final boolean avoidsReplicas;
+  private final AnyShard anyShard;
+  private volatile boolean probeKeysDenied;
 
   public FactoryTransport(RedisConnectionFactory factory, Environment environment) {
     this(FactoryRoute.following(factory, true), true);
@@ -66,6 +72,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     this.route = route;
     this.ownsRoute = ownsRoute;
     this.avoidsReplicas = FactoryStores.maySendScriptsToReplicas(route.factory());
+    this.anyShard = new AnyShard(FactoryStores.mayBeCluster(route.factory()) ? AnyShard.KEYS : AnyShard.KEYS.subList(0, 1),
+        (task, nanos) -> CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
     // The scripts of adopted caches, which share their route, reply with one value.
     this.blockingReply =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
@@ -117,7 +125,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       Function<RedisConnection, @Nullable Object> blocking,
       Supplier<Function<ReactiveScriptingCommands, Flux<ByteBuffer>>> reactive) {
     return send(
-        keys.length == 0 ? null : keys[0],
+        keys[0],
         route.laneOf(args),
         connection -> reply(blocking.apply(connection)),
         () ->
@@ -141,18 +149,31 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         () -> { throw new IllegalStateException("SCAN uses the blocking connection"); });
   }
 
+  /** The factory's servers count as one, so any of them may answer. */
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    if (key.length == 0 && FactoryStores.scriptsNeedKeys(route.factory())) {
-      return send(
-          null,
-          Lane.BLOCKING,
-          connection -> requireNonNull(connection.serverCommands().time()) * 1_000,
-          () -> connection -> connection.serverCommands().time().map(millis -> millis * 1_000));
-    }
-    byte[][] keys = key.length == 0 ? new byte[0][] : new byte[][] {key};
-    return eval(TIME, keys, new byte[0][])
-        .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)));
+    return anyShard.ask(probe -> probeKeysDenied ? plainTime() : scriptTime(probe));
+  }
+
+  private CompletionStage<Long> scriptTime(byte[] probe) {
+    return eval(TIME, new byte[][] {probe}, new byte[0][])
+        .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)))
+        .exceptionallyCompose(failure -> {
+          if (!DENIED_KEY.matcher(String.valueOf(failure.getMessage())).find()) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          probeKeysDenied = true;
+          return plainTime();
+        });
+  }
+
+  /** Milliseconds are the only precision that all clients agree on. */
+  private CompletionStage<Long> plainTime() {
+    return send(
+        null,
+        Lane.USUAL,
+        connection -> requireNonNull(connection.serverCommands().time()) * 1_000,
+        () -> connection -> connection.serverCommands().time().map(millis -> millis * 1_000));
   }
 
   @Override

@@ -1,0 +1,99 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.internal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import dev.paddock.internal.async.Completions;
+import dev.paddock.redis.RedisReplyException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Sends a read that any shard can answer. If one shard fails or is slow, the next is asked too, so
+ * that a dead shard does not hold up the others. Thread-safe.
+ */
+public final class AnyShard {
+  /**
+   * Keys for scripts that need none, because proxies route a script by its key. They are in the first,
+   * the last and the middle slot, and are never read or written.
+   */
+  public static final List<String> KEYS = List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
+
+  private static final long PATIENCE_NANOS = 250_000_000;
+
+  private final List<String> keys;
+  private final ObjLongConsumer<Runnable> timer;
+  private volatile int lastAnswered;
+
+  /**
+   * Sends nothing yet.
+   *
+   * @param keys one for each shard to try
+   * @param timer runs a task after so many nanoseconds
+   */
+  public AnyShard(List<String> keys, ObjLongConsumer<Runnable> timer) {
+    this.keys = keys;
+    this.timer = timer;
+  }
+
+  /** Returns the first answer, which may be a refusal, or else the last failure. */
+  public <T> CompletionStage<T> ask(Function<byte[], CompletionStage<T>> command) {
+    Question<T> question = new Question<>(command);
+    question.askNext();
+    return question.answer;
+  }
+
+  private static boolean isRefusal(Throwable error) {
+    return error instanceof RedisReplyException reply && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER;
+  }
+
+  private final class Question<T> {
+    final CompletableFuture<T> answer = new CompletableFuture<>();
+    private final Function<byte[], CompletionStage<T>> command;
+    private final int first = lastAnswered;
+    private final AtomicInteger asked = new AtomicInteger();
+    private final AtomicInteger failed = new AtomicInteger();
+
+    Question(Function<byte[], CompletionStage<T>> command) {
+      this.command = command;
+    }
+
+    void askNext() {
+      int turn = asked.getAndIncrement();
+      if (turn >= keys.size() || answer.isDone()) {
+        return;
+      }
+      int shard = (first + turn) % keys.size();
+      try {
+        command.apply(keys.get(shard).getBytes(US_ASCII)).whenComplete((reply, error) -> {
+          if (error == null) {
+            lastAnswered = shard;
+            answer.complete(reply);
+          } else {
+            onFailure(Completions.unwrapAll(error));
+          }
+        });
+        if (turn + 1 < keys.size() && !answer.isDone()) {
+          timer.accept(this::askNext, PATIENCE_NANOS);
+        }
+      } catch (RuntimeException e) {
+        answer.completeExceptionally(e);
+      }
+    }
+
+    private void onFailure(Throwable error) {
+      if (isRefusal(error) || failed.incrementAndGet() == keys.size()) {
+        answer.completeExceptionally(error);
+      } else {
+        askNext();
+      }
+    }
+  }
+}
