@@ -392,14 +392,11 @@ public final class Paddock implements AutoCloseable {
               connectTimeout == null ? Duration.ofSeconds(10) : connectTimeout,
               commandTimeout == null ? Duration.ofSeconds(1) : commandTimeout);
       Environment surroundings = environment == null ? SystemEnvironment.create() : environment;
-      // An application's own environment may never run a task or a timer by itself.
-      boolean background =
-          store instanceof BackgroundStoreFactory && connectTimeout == null && environment == null;
       FillStore opened;
       try {
         opened =
             withoutStore != null && withoutStore
-                ? LateStore.open(store, surroundings, options, background)
+                ? LateStore.open(store, surroundings, options)
                 : store.open(surroundings, options);
       } catch (RuntimeException e) {
         surroundings.close();

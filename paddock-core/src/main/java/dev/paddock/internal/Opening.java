@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal;
 
+import java.util.concurrent.atomic.AtomicReference;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -25,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Opening<S> {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private final Environment env;
   private final Supplier<S> open;
   private final Consumer<S> discard;
   private final ShortLock lock = new ShortLock();
+  private final AtomicReference<@Nullable Runnable> deferred = new AtomicReference<>();
   private volatile @Nullable S opened;
   private volatile @Nullable StoreException failure;
   private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
@@ -67,16 +68,13 @@ public final class Opening<S> {
   }
 
   /**
-   * Opens in the background, and waits briefly so that a healthy store is usually open on return.
+   * Opens in the background, once {@link #demand} is called.
    *
    * @param meanwhile what the absence means to callers, for the log
    */
-  public void soonOrLater(String meanwhile) {
-    CompletableFuture<Boolean> attempt = new CompletableFuture<>();
-    firstAttempt = attempt;
-    env.executor()
-        .execute(
-            () -> {
+  public void onDemand(String meanwhile) {
+    firstAttempt = new CompletableFuture<>();
+    deferred.set(() -> {
               try {
                 keep(open.get());
               } catch (StoreException e) {
@@ -84,18 +82,33 @@ public final class Opening<S> {
               } catch (RuntimeException | Error e) {
                 onFirstFailure(cannotOpen(e), meanwhile);
               } finally {
-                attempt.complete(true);
+                firstAttempt.complete(true);
               }
             });
-    CompletableFuture<Boolean> waited = attempt.copy();
-    Environment.Timer limit = env.schedule(() -> waited.complete(false), BRIEF_WAIT_NANOS);
-    waited.join();
-    limit.cancel();
   }
 
-  /** Completes normally when the first attempt has ended, whether or not it opened the store. */
-  public CompletableFuture<Boolean> firstAttempt() {
+  /** Completes normally when the first attempt has ended, and starts it if it was deferred. */
+  public CompletableFuture<Boolean> demand() {
+    Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
+    if (attempt != null) {
+      try {
+        env.executor().execute(attempt);
+      } catch (RejectedExecutionException e) {
+        failure = cannotOpen(e);
+        firstAttempt.complete(true);
+      }
+    }
     return firstAttempt;
+  }
+
+  /** Whether nothing has needed the store yet. */
+  public boolean isDeferred() {
+    return deferred.get() != null;
+  }
+
+  /** Whether the first attempt has ended. */
+  public boolean hasTried() {
+    return firstAttempt.isDone();
   }
 
   private void onFirstFailure(StoreException e, String meanwhile) {

@@ -204,9 +204,11 @@ public final class Engine {
       longest = Math.max(longest, flight.loadingNanos());
     }
     boolean connected = !(gateway.store() instanceof LateStore late) || late.isConnected();
+    // A store that nobody needs must raise no alert.
+    boolean unneeded = gateway.store() instanceof LateStore late && late.isUnused();
     return new PaddockState(
         !context.isClosed(),
-        connected,
+        connected || unneeded,
         gateways().mapToInt(Gateway::silentShards).max().orElse(0),
         gateways()
             .flatMap(each -> Stream.ofNullable(each.sinceFailure()))

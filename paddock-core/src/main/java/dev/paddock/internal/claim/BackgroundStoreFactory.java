@@ -4,11 +4,38 @@
  */
 package dev.paddock.internal.claim;
 
+import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import dev.paddock.spi.StoreOptions;
+import dev.paddock.spi.FillStore;
+import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;
 
 /**
- * A store that must not hold up the start of an application, because the application itself would
- * not connect until later. With {@code startWithoutStore} and no {@code connectTimeout}, it is
- * opened in the background, and its first commands wait for that.
+ * A store on the application's own connection, which must send nothing until it is needed. With
+ * {@code startWithoutStore}, it is opened in the background by its first command or by {@link #openNow},
+ * and commands wait for that attempt.
  */
-public interface BackgroundStoreFactory extends StoreFactory {}
+public final class BackgroundStoreFactory implements StoreFactory {
+  private final StoreFactory factory;
+  private volatile Supplier<CompletableFuture<?>> opener = () -> CompletableFuture.completedFuture(true);
+
+  public BackgroundStoreFactory(StoreFactory factory) {
+    this.factory = factory;
+  }
+
+  @Override
+  public FillStore open(Environment environment, StoreOptions options) {
+    return factory.open(environment, options);
+  }
+
+  /** Called by the engine that has put off the opening. */
+  public void setOpener(Supplier<CompletableFuture<?>> opener) {
+    this.opener = opener;
+  }
+
+  /** Returns the end of the first attempt to open the store, and starts it if need be. */
+  public CompletableFuture<?> openNow() {
+    return opener.get();
+  }
+}

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.store;
 
+import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.Opening;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
@@ -36,7 +37,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that could not be opened at the start: is opened in the background, again until that
+ * A store that was not opened at the start: is opened in the background, again until that
  * succeeds. Its operations wait for a first attempt that is still running. After that, and until it
  * is open, they fail immediately and have not happened. Thread-safe.
  */
@@ -52,21 +53,21 @@ public final class LateStore implements FillStore {
   }
 
   /**
-   * Opens a store, now if that works, else in the background.
+   * Opens a store, now if that works, else in the background. That of a {@link BackgroundStoreFactory} is opened on demand.
    *
    * @param factory opens it
    * @param env the environment
    * @param options the time-outs
-   * @param background whether the first attempt may outlast this call
    * @return the factory's own store if it could be opened at once
    */
   public static FillStore open(
-      StoreFactory factory, Environment env, StoreOptions options, boolean background) {
+      StoreFactory factory, Environment env, StoreOptions options) {
     Opening<FillStore> opening =
         new Opening<>(env, () -> factory.open(env, options), FillStore::close);
     String meanwhile = "each process loads by itself";
-    if (background) {
-      opening.soonOrLater(meanwhile);
+    if (factory instanceof BackgroundStoreFactory background) {
+      opening.onDemand(meanwhile);
+ background.setOpener(opening::demand);
     } else {
       opening.nowOrLater(meanwhile);
     }
@@ -84,13 +85,18 @@ public final class LateStore implements FillStore {
     return new LateStore(opening, env, true);
   }
 
+  /** Whether nothing has needed the store yet. */
+  public boolean isUnused() {
+    return opening.isDeferred();
+  }
+
   /** Whether the store has been opened. */
   public boolean isConnected() {
     return opened() != null;
   }
 
   private <T> CompletionStage<T> ask(Function<FillStore, CompletionStage<T>> operation) {
-    CompletableFuture<Boolean> first = opening.firstAttempt();
+    CompletableFuture<Boolean> first = opening.demand();
     if (!first.isDone()) {
       return first.thenCompose(ended -> ask(operation));
     }
@@ -237,7 +243,7 @@ public final class LateStore implements FillStore {
 
   @Override
   public long silentNanos(StoreKey key) {
-    if (!opening.firstAttempt().isDone()) {
+    if (!opening.hasTried()) {
       // The connect timeout bounds this wait.
       return 0;
     }

@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
+import dev.paddock.spring.boot.internal.Workers;
+import java.util.concurrent.CompletableFuture;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
@@ -37,6 +39,7 @@ public final class AdoptedStore {
   private static final int MAX_NAMES = 256;
 
   private static final String OTHER = "(other)";
+  private static final Duration STARTUP_WAIT = Duration.ofSeconds(1);
   private static final Duration DEFAULT_COMMAND_TIMEOUT = Duration.ofSeconds(1);
 
   private final FactoryRoute route;
@@ -45,10 +48,12 @@ public final class AdoptedStore {
   private final Map<String, Optional<AdoptedCache>> byName = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> asides = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> engines = new ConcurrentHashMap<>();
+  private final BackgroundStoreFactory store;
   private final Paddock paddock;
   private final boolean cluster;
   private final boolean hasPool;
   private final Map<Class<?>, Object> fronts = new ConcurrentHashMap<>();
+  private volatile CompletableFuture<?> connecting = CompletableFuture.completedFuture(true);
   private volatile boolean closed;
 
   public AdoptedStore(
@@ -62,12 +67,11 @@ public final class AdoptedStore {
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
     this.protection = protection;
-
-    BackgroundStoreFactory store =
+    this.store = new BackgroundStoreFactory(
         (environment, options) -> {
           route.enableSubscriptions(environment);
           return AdoptedForm.open(new FactoryTransport(route, false), environment, options);
-        };
+        });
     // Its class reads scripts from the jar, which an eviction on an event loop must not do.
     var unused = new KeyDeleter(this, route);
     this.paddock = builder.store(store).build();
@@ -81,6 +85,16 @@ public final class AdoptedStore {
       close();
       throw e;
     }
+  }
+
+  /** Connects in the background, so that the first miss of a protected cache need not wait. */
+  void connect() {
+    connecting = store.openNow();
+  }
+
+  /** Lets the startup wait briefly, so that a healthy Redis is usually connected afterwards. */
+  public void awaitConnection() {
+    Workers.awaitQuietly(connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
   }
 
   /** Returns what a front keeps for each store. */

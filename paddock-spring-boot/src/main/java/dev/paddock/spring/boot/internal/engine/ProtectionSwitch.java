@@ -195,7 +195,7 @@ public final class ProtectionSwitch
     try {
       engines.keySet().removeIf(AdoptedStore::isClosed);
       engines.computeIfAbsent(store, absent -> new HashMap<>()).put(cache, engine);
-      apply(cache, engine);
+      apply(store, cache, engine);
     } finally {
       lock.unlock();
     }
@@ -205,7 +205,7 @@ public final class ProtectionSwitch
     lock.lock();
     try {
       change.run();
-      engines.values().forEach(byName -> byName.forEach(this::apply));
+      engines.forEach((store, byName) -> byName.forEach((cache, engine) -> apply(store, cache, engine)));
       // Only now, because a released caller may go on to claim a key of its method's next cache.
       engines.values().forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {
@@ -214,8 +214,11 @@ public final class ProtectionSwitch
   }
 
   /** A switch at runtime may not have reached the other instances, whose loads rely on leases. */
-  private void apply(String cache, Coordinator engine) {
+  private void apply(AdoptedStore store, String cache, Coordinator engine) {
     ProtectionMode mode = get(cache);
+ if (mode == ProtectionMode.ON) {
+ store.connect();
+ }
     boolean revokes = allSwitched != null || isSwitched(cache) || mode != atStartup.get(cache);
     engine.setBypass(
         mode == ProtectionMode.ON

@@ -43,6 +43,7 @@ public final class ShutdownReplay implements SmartLifecycle {
   public void start() {
     running = true;
     Protection.adoptedStores(beans).forEach(store -> store.route().setPaused(false));
+    Protection.adoptedStores(beans).forEach(AdoptedStore::awaitConnection);
   }
 
   @Override
