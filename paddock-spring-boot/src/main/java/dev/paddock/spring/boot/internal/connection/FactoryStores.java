@@ -154,11 +154,6 @@ public final class FactoryStores {
             .isPresent();
   }
 
-  /** Jedis 3 cannot send a script without keys to a cluster. */
-  static boolean scriptsNeedKeys(RedisConnectionFactory factory) {
-    return JEDIS_3 && isA(JEDIS, factory) && mayBeCluster(factory);
-  }
-
   static boolean isLettuce(RedisConnectionFactory factory) {
     return isA(LETTUCE, factory);
   }
