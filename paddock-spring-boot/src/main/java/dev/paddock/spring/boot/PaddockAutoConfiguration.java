@@ -99,9 +99,9 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * defines no manager and does not set {@code spring.cache.type}. That manager also enables caching,
  * as {@link EnableCaching} does. It is never provided through {@code paddock-spring-boot-adopt}
  * alone, or before Spring Boot 3.5. The {@link Paddock} and {@link LeaseLock} beans connect when
- * they are first needed, and back off where the application defines its own. Adopted caches connect
- * at startup, which waits for that for at most a second, or for {@code paddock.connect-timeout} if
- * it is set.
+ * they are first needed, and back off where the application defines its own. Protected caches
+ * connect at startup, which waits for that for at most a second, or for {@code
+ * paddock.connect-timeout} if it is set.
  *
  * <p>The names of Spring Boot's own configurations are given as text, because they differ between
  * its versions 3 and 4.
