@@ -7,6 +7,7 @@ package dev.paddock.spring.boot;
 import static dev.paddock.spring.boot.Instance.ADOPTED;
 import static dev.paddock.spring.boot.Instance.assertHerdLoadsOnce;
 import static dev.paddock.spring.boot.Instance.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -14,6 +15,7 @@ import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
@@ -130,6 +132,38 @@ final class AdoptedLifecycleIT {
       eventually(closing::isDone);
     } finally {
       redis.resume();
+    }
+  }
+
+  @Test
+  @Tag("ci")
+  void clusterWithADeadShardAtTheStart_protectsTheOtherShards() {
+    try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
+      cluster
+          .nodes()
+          .forEach(
+              node -> node.console().command("CONFIG", "SET", "cluster-node-timeout", "600000"));
+      RedisServerProcess healthy = cluster.masterOf("{a}".getBytes(UTF_8));
+      cluster.masterOfSlot(0).kill();
+      for (String client : List.of("lettuce", "jedis")) {
+        try (Instance app =
+            new Instance(
+                healthy.port(),
+                ADOPTED,
+                "paddock.require-redis=true",
+                "spring.data.redis.client-type=" + client,
+                "spring.data.redis.cluster.nodes=127.0.0.1:" + healthy.port())) {
+          String leases =
+              app.library.find(
+                  "{a}" + client,
+                  () ->
+                      ""
+                          + ((List<?>) healthy.console().command("KEYS", "pdk:adopted:*" + client))
+                              .size());
+
+          assertThat(leases).as(client).isEqualTo("1");
+        }
+      }
     }
   }
 

@@ -16,11 +16,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.CacheEvent;
+import dev.paddock.Codecs;
 import dev.paddock.HotKeys;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
+import dev.paddock.Paddock;
 import dev.paddock.PaddockListener;
+import dev.paddock.redis.RedisFillStore;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spring.boot.Library.Shape;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
@@ -31,7 +34,9 @@ import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
 import dev.paddock.testkit.VirtualEnvironment;
+import dev.paddock.testkit.internal.ManagedEndpoint;
 import java.io.File;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -566,6 +571,32 @@ final class AdoptionIT {
   @ValueSource(strings = {"lettuce", "jedis"})
   void notifications_arriveThroughTheFactory(String client) {
     assertNotifies(start(ADOPTED, "spring.data.redis.client-type=" + client));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void deleteMatching_throughTheFactory_scansOutsideScripts(String client) throws IOException {
+    try (ManagedEndpoint endpoint = new ManagedEndpoint(redis.port());
+        Instance app =
+            new Instance(endpoint.port(), ADOPTED, "spring.data.redis.client-type=" + client);
+        Paddock paddock =
+            Paddock.newBuilder()
+                .commandTimeout(Duration.ofMinutes(1))
+                .store(
+                    (environment, options) ->
+                        RedisFillStore.open(
+                            new FactoryTransport(
+                                app.context.getBean(RedisConnectionFactory.class), environment),
+                            environment,
+                            options))
+                .build()) {
+      endpoint.hideKeysFromScripts();
+      redis.console().command("MSET", "user:1", "old", "user:2", "old");
+
+      paddock.cacheAside("users", Codecs.string()).build().deleteMatching("user:*");
+
+      assertThat(redis.console().command("KEYS", "user:*")).isEqualTo(List.of());
+    }
   }
 
   private void assertNotifies(Instance instance) {

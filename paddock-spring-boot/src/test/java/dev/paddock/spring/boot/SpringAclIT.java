@@ -106,6 +106,52 @@ final class SpringAclIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void locksAlone(String client) throws IOException {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      grant(server, "leases");
+      try (Instance app = asUser(server, client, "paddock.defaults.protection=off")) {
+        useLock(app);
+      }
+      assertNothingRefused(server);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void withoutProbeAndSignalKeys_cachesAndLocksWork(String client) throws IOException {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      grant(server, "cache|spring|leases");
+      server
+          .console()
+          .command(
+              "ACL",
+              "SETUSER",
+              "app",
+              "resetkeys",
+              "~shop:*",
+              "~pdk:adopted:{*}:shop:*",
+              "~pdk:lease:*");
+      try (Instance first = asUser(server, client, "paddock.require-redis=true");
+          Instance second = asUser(server, client, "paddock.require-redis=false")) {
+        Instance.assertHerdLoadsOnce(Library.Shape.PLAIN, first, second);
+        useLock(first);
+      }
+    }
+  }
+
+  private static Instance asUser(RedisServerProcess server, String client, String property) {
+    return new Instance(
+        server.port(),
+        Instance.ADOPTED,
+        "spring.cache.redis.key-prefix=shop:",
+        "spring.data.redis.client-type=" + client,
+        "spring.data.redis.username=app",
+        "spring.data.redis.password=pw",
+        property);
+  }
+
   private static void useCacheAsideAndLocks(Instance app) {
     StringRedisTemplate intercepted =
         new StringRedisTemplate(app.context.getBean(RedisConnectionFactory.class)) {
@@ -122,6 +168,10 @@ final class SpringAclIT {
       assertThat(aside.get("shop:user", Duration.ofMinutes(1), () -> "loaded")).isEqualTo("loaded");
       assertThat(template.opsForValue().get("shop:user")).isEqualTo("loaded");
     }
+    useLock(app);
+  }
+
+  private static void useLock(Instance app) {
     app.context
         .getBean(LeaseLock.class)
         .tryAcquire("report", LeaseOptions.defaults())

@@ -110,7 +110,7 @@ public final class DatabaseProcess {
     return server;
   }
 
-  private static String find(String program, String advice) {
+  static String find(String program, String advice) {
     return Stream.concat(
             Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator)),
             Stream.of("/usr/sbin"))

@@ -16,6 +16,7 @@ import dev.paddock.StoreException;
 import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
+import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.ManagedEndpoint;
 import java.io.IOException;
@@ -70,6 +71,30 @@ final class ManagedServiceIT extends ClientSuite {
       }
     }
     return Integer.MAX_VALUE;
+  }
+
+  @Test
+  void proxyThatHangsUpOnAScriptWithoutAKey_works() {
+    endpoint.commands =
+        words ->
+            words.get(0).startsWith("EVAL") && words.get(2).equals("0")
+                ? ManagedEndpoint.HANG_UP
+                : words;
+
+    assertWorks(endpoint.uri());
+  }
+
+  @Test
+  @Tag("ci")
+  void clusterWithADeadShardAtTheStart_servesTheOtherShards() {
+    RedisClusterProcess cluster = closing(RedisClusterProcess.start());
+    cluster
+        .nodes()
+        .forEach(node -> node.console().command("CONFIG", "SET", "cluster-node-timeout", "600000"));
+    RedisServerProcess healthy = cluster.masterOf(bytes("{a}"));
+    cluster.masterOfSlot(0).kill();
+
+    assertCaches(cache(healthy.uri()).build(), "{a}");
   }
 
   @Test

@@ -1,0 +1,76 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.testkit.internal;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A twemproxy on the loopback interface, in front of one server. It closes a connection on any
+ * command that it does not support. Skips the calling test if the program is missing, unless {@code
+ * PADDOCK_TWEMPROXY} names it.
+ */
+@NullMarked
+public final class Twemproxy implements AutoCloseable {
+  private final int port;
+  private final Process process;
+
+  public Twemproxy(int backend, Path folder) throws IOException {
+    String named = System.getenv("PADDOCK_TWEMPROXY");
+    String program =
+        named != null ? named : DatabaseProcess.find("nutcracker", "install nutcracker");
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      port = free.getLocalPort();
+    }
+    int statistics;
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      statistics = free.getLocalPort();
+    }
+    Path settings =
+        Files.writeString(
+            folder.resolve("twemproxy.yml"),
+            """
+        cache:
+          listen: 127.0.0.1:%d
+          redis: true
+          servers:
+            - 127.0.0.1:%d:1
+        """
+                .formatted(port, backend));
+    Path log = folder.resolve("twemproxy.log");
+    process =
+        new ProcessBuilder(
+                program, "-c", settings.toString(), "-a", "127.0.0.1", "-s", "" + statistics)
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    Transports.until(() -> !process.isAlive() || isListening());
+    if (!process.isAlive()) {
+      throw new IOException(program + " failed: " + Files.readString(log));
+    }
+  }
+
+  private boolean isListening() {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return socket.isConnected();
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
+  public int port() {
+    return port;
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}
