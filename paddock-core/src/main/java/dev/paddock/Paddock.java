@@ -9,7 +9,6 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.internal.cache.Engine;
-import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.store.LateStore;
 import dev.paddock.spi.Environment;

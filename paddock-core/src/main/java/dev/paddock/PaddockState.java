@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param open false once the Paddock is closed
  * @param connected false until the first connection to the store succeeds (see {@link
- *     Paddock.Builder#startWithoutStore}); it stays true during later outages. In Spring, it is also true while no adopted cache has needed the store.
+ *     Paddock.Builder#startWithoutStore}); it stays true during later outages. In Spring, it is
+ *     also true while no adopted cache has needed the store.
  * @param silentShards the number of shards whose circuit breaker is open; normally 0
  * @param sinceStoreFailure the time since a cache command last failed; null if none has. Unlike
  *     {@code silentShards}, this includes immediate errors, which do not open a circuit breaker.

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal;
 
-import java.util.concurrent.atomic.AtomicReference;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -15,6 +14,7 @@ import dev.paddock.spi.ShortLock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -74,17 +74,18 @@ public final class Opening<S> {
    */
   public void onDemand(String meanwhile) {
     firstAttempt = new CompletableFuture<>();
-    deferred.set(() -> {
-              try {
-                keep(open.get());
-              } catch (StoreException e) {
-                onFirstFailure(e, meanwhile);
-              } catch (RuntimeException | Error e) {
-                onFirstFailure(cannotOpen(e), meanwhile);
-              } finally {
-                firstAttempt.complete(true);
-              }
-            });
+    deferred.set(
+        () -> {
+          try {
+            keep(open.get());
+          } catch (StoreException e) {
+            onFirstFailure(e, meanwhile);
+          } catch (RuntimeException | Error e) {
+            onFirstFailure(cannotOpen(e), meanwhile);
+          } finally {
+            firstAttempt.complete(true);
+          }
+        });
   }
 
   /** Completes normally when the first attempt has ended, and starts it if it was deferred. */

@@ -4,11 +4,11 @@
  */
 package dev.paddock.redis;
 
-import dev.paddock.redis.internal.KeyScanner;
-import dev.paddock.internal.async.Completions;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.Completions;
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.spi.KeyPage;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists adopted values or their lease records, on one primary after the other. A cursor is the
- * primary's first slot and its own cursor. A transport that is no {@link KeyScanner} runs SCAN in a script.
+ * primary's first slot and its own cursor. A transport that is no {@link KeyScanner} runs SCAN in a
+ * script.
  */
 record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean leased) {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
@@ -47,27 +48,39 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
   private CompletionStage<KeyPage> step(int slot, String cursor) {
     byte[] values = ValueForm.ADOPTED.valueKey(pattern);
     byte[][] args = {
-      bytes(cursor), bytes("MATCH"), leased ? AdoptedForm.leasePattern(values) : values, bytes("COUNT"), bytes("1000")
+      bytes(cursor),
+      bytes("MATCH"),
+      leased ? AdoptedForm.leasePattern(values) : values,
+      bytes("COUNT"),
+      bytes("1000")
     };
-    return send(keyIn(slot), args).handle(
-        (reply, error) -> {
-          if (error != null) {
-            throw Failures.of("SCAN", pattern, Completions.unwrapAll(error));
-          }
-          if (reply.isEmpty()) {
-            throw Failures.undecodable("SCAN", pattern, "expected a cursor");
-          }
-          String next = new String(reply.get(0), ISO_8859_1);
-          return new KeyPage(
-              reply.stream().skip(1).map(key -> leased ? valueKey(key) : key).toList(),
-              next.equals("0") ? nextServer(slot) : slot + " " + next);
-        });
+    return send(keyIn(slot), args)
+        .handle(
+            (reply, error) -> {
+              if (error != null) {
+                throw Failures.of("SCAN", pattern, Completions.unwrapAll(error));
+              }
+              if (reply.isEmpty()) {
+                throw Failures.undecodable("SCAN", pattern, "expected a cursor");
+              }
+              String next = new String(reply.get(0), ISO_8859_1);
+              return new KeyPage(
+                  reply.stream().skip(1).map(key -> leased ? valueKey(key) : key).toList(),
+                  next.equals("0") ? nextServer(slot) : slot + " " + next);
+            });
   }
 
   private CompletionStage<List<byte[]>> send(byte[] key, byte[][] args) {
     var sent = transport instanceof KeyScanner scanner ? scanner.scan(key, args) : null;
-    return sent != null ? sent : scripts.call(
-        SCRIPT, "SCAN", pattern, new byte[][] {key}, args, (reply, clock) -> reply == null ? List.of() : reply);
+    return sent != null
+        ? sent
+        : scripts.call(
+            SCRIPT,
+            "SCAN",
+            pattern,
+            new byte[][] {key},
+            args,
+            (reply, clock) -> reply == null ? List.of() : reply);
   }
 
   private static byte[] bytes(String text) {

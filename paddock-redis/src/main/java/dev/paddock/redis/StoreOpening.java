@@ -5,19 +5,19 @@
 package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.List;
-import dev.paddock.redis.internal.AnyShard;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
+import dev.paddock.redis.internal.AnyShard;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -92,20 +92,22 @@ final class StoreOpening {
               }
             },
             timeout.toNanos());
-    new AnyShard(keyOfEachServer(transport), environment::schedule).ask(key -> readClock(transport, environment, key))
-        .whenComplete((clocks, error) -> {
-          deadline.cancel();
-          try {
-            if (error != null) {
-              throw Failures.opening(Completions.unwrapAll(error));
-            }
-            opening.complete(make.apply(clocks));
-          } catch (RuntimeException e) {
-            if (opening.completeExceptionally(Failures.opening(e))) {
-              transport.close();
-            }
-          }
-        });
+    new AnyShard(keyOfEachServer(transport), environment::schedule)
+        .ask(key -> readClock(transport, environment, key))
+        .whenComplete(
+            (clocks, error) -> {
+              deadline.cancel();
+              try {
+                if (error != null) {
+                  throw Failures.opening(Completions.unwrapAll(error));
+                }
+                opening.complete(make.apply(clocks));
+              } catch (RuntimeException e) {
+                if (opening.completeExceptionally(Failures.opening(e))) {
+                  transport.close();
+                }
+              }
+            });
     return opening;
   }
 
@@ -116,15 +118,20 @@ final class StoreOpening {
   }
 
   /** Starts the clock estimates with the time of the server that has the key. */
-  private static CompletionStage<ServerClocks> readClock(RedisTransport transport, Environment environment, byte[] key) {
+  private static CompletionStage<ServerClocks> readClock(
+      RedisTransport transport, Environment environment, byte[] key) {
     long sent = environment.nanoTime();
-    return transport.timeMicros(key).thenApply(micros -> {
-      if (micros == null || micros < 0) {
-        throw new StoreException("the Redis store can't be opened: unexpected reply to TIME", null, false);
-      }
-      var first = ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1);
-      return new ServerClocks(transport, environment, key, first, transport.nodeOf(key));
-    });
+    return transport
+        .timeMicros(key)
+        .thenApply(
+            micros -> {
+              if (micros == null || micros < 0) {
+                throw new StoreException(
+                    "the Redis store can't be opened: unexpected reply to TIME", null, false);
+              }
+              var first = ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1);
+              return new ServerClocks(transport, environment, key, first, transport.nodeOf(key));
+            });
   }
 
   /** After what connecting has taken, if it was done before. */

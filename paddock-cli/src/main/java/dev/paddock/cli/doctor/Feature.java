@@ -43,7 +43,8 @@ enum Feature {
 
   /** The rules that every feature needs. */
   static final String COMMON =
-      "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe" + " +unsubscribe";
+      "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
+          + " +unsubscribe";
 
   final String rules;
 

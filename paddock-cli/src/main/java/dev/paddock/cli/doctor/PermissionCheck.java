@@ -106,7 +106,9 @@ final class PermissionCheck {
   }
 
   private Finding.Level level(String rule) {
-    if (rule.startsWith("~pdk:probe:") || rule.startsWith("~pdk:changes:") || rule.contains("pdk:adopted:signal:")) {
+    if (rule.startsWith("~pdk:probe:")
+        || rule.startsWith("~pdk:changes:")
+        || rule.contains("pdk:adopted:signal:")) {
       // Probes are optional, and signals serve only some caches. The changes key is needed only
       // where PUBLISH is sharded, and there the notification trial fails too.
       return Finding.Level.WARNING;
@@ -119,7 +121,8 @@ final class PermissionCheck {
   private boolean isDenied(String template, String prefix) {
     String subject = template.substring(1);
     if (template.startsWith("+")) {
-      return isCommandDenied(subject, subject.startsWith("eval") ? "pdk:probe:{0}" : "pdk:lease:{0}:" + prefix + name);
+      return isCommandDenied(
+          subject, subject.startsWith("eval") ? "pdk:probe:{0}" : "pdk:lease:{0}:" + prefix + name);
     }
     String example =
         subject.replace("{*}", "{0}").replace("PREFIX", "").replace("*", prefix + name);

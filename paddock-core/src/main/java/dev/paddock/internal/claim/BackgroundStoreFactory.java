@@ -4,21 +4,22 @@
  */
 package dev.paddock.internal.claim;
 
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
-import dev.paddock.spi.StoreOptions;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.Environment;
+import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreFactory;
+import dev.paddock.spi.StoreOptions;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * A store on the application's own connection, which must send nothing until it is needed. With
- * {@code startWithoutStore}, it is opened in the background by its first command or by {@link #openNow},
- * and commands wait for that attempt.
+ * {@code startWithoutStore}, it is opened in the background by its first command or by {@link
+ * #openNow}, and commands wait for that attempt.
  */
 public final class BackgroundStoreFactory implements StoreFactory {
   private final StoreFactory factory;
-  private volatile Supplier<CompletableFuture<?>> opener = () -> CompletableFuture.completedFuture(true);
+  private volatile Supplier<CompletableFuture<?>> opener =
+      () -> CompletableFuture.completedFuture(true);
 
   public BackgroundStoreFactory(StoreFactory factory) {
     this.factory = factory;

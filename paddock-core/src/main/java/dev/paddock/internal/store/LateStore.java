@@ -4,8 +4,8 @@
  */
 package dev.paddock.internal.store;
 
-import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.Opening;
+import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
 import dev.paddock.spi.BarrierRequest;
@@ -37,9 +37,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that was not opened at the start: is opened in the background, again until that
- * succeeds. Its operations wait for a first attempt that is still running. After that, and until it
- * is open, they fail immediately and have not happened. Thread-safe.
+ * A store that was not opened at the start: is opened in the background, again until that succeeds.
+ * Its operations wait for a first attempt that is still running. After that, and until it is open,
+ * they fail immediately and have not happened. Thread-safe.
  */
 public final class LateStore implements FillStore {
   private final Opening<FillStore> opening;
@@ -53,21 +53,21 @@ public final class LateStore implements FillStore {
   }
 
   /**
-   * Opens a store, now if that works, else in the background. That of a {@link BackgroundStoreFactory} is opened on demand.
+   * Opens a store, now if that works, else in the background. That of a {@link
+   * BackgroundStoreFactory} is opened on demand.
    *
    * @param factory opens it
    * @param env the environment
    * @param options the time-outs
    * @return the factory's own store if it could be opened at once
    */
-  public static FillStore open(
-      StoreFactory factory, Environment env, StoreOptions options) {
+  public static FillStore open(StoreFactory factory, Environment env, StoreOptions options) {
     Opening<FillStore> opening =
         new Opening<>(env, () -> factory.open(env, options), FillStore::close);
     String meanwhile = "each process loads by itself";
     if (factory instanceof BackgroundStoreFactory background) {
       opening.onDemand(meanwhile);
- background.setOpener(opening::demand);
+      background.setOpener(opening::demand);
     } else {
       opening.nowOrLater(meanwhile);
     }

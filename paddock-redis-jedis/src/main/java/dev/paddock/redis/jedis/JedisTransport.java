@@ -4,12 +4,12 @@
  */
 package dev.paddock.redis.jedis;
 
-import dev.paddock.redis.internal.KeyScanner;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisTransport;
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.internal.Router;
 import dev.paddock.spi.HintSubscription;
 import java.util.List;
@@ -135,7 +135,10 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
-return router.sendKeyless(key, command(key, Command.GET, mode -> new byte[][] {key}, Replies::value), command(key, Command.SCAN, mode -> args, Replies::flattened));
+    return router.sendKeyless(
+        key,
+        command(key, Command.GET, mode -> new byte[][] {key}, Replies::value),
+        command(key, Command.SCAN, mode -> args, Replies::flattened));
   }
 
   @Override

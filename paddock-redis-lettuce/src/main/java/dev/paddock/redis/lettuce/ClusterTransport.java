@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import java.util.Arrays;
-import dev.paddock.redis.internal.AnyShard;
-import dev.paddock.redis.internal.KeyScanner;
+
 import dev.paddock.redis.RedisTransport;
+import dev.paddock.redis.internal.AnyShard;
 import dev.paddock.redis.internal.ConnectionPolicy;
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.redis.internal.Router;
 import dev.paddock.redis.internal.Secrets;
@@ -25,6 +25,7 @@ import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.protocol.ProtocolKeyword;
 import io.netty.util.concurrent.FastThreadLocalThread;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -135,7 +136,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
-return router.sendKeyless(key, routed((owner, alone) -> LettuceTransport.getCall(owner, key)), routed((owner, alone) -> LettuceTransport.scanCall(owner, args)));
+    return router.sendKeyless(
+        key,
+        routed((owner, alone) -> LettuceTransport.getCall(owner, key)),
+        routed((owner, alone) -> LettuceTransport.scanCall(owner, args)));
   }
 
   @Override
@@ -145,12 +149,18 @@ return router.sendKeyless(key, routed((owner, alone) -> LettuceTransport.getCall
         (owner, alone) -> new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
   }
 
-  /** Sends a command to any primary that answers. A probe key is replaced by one of that primary. */
+  /**
+   * Sends a command to any primary that answers. A probe key is replaced by one of that primary.
+   */
   CompletionStage<List<byte[]>> command(String... words) {
-    return anyShard.ask(key -> {
-      String[] own = Arrays.stream(words).map(word -> AnyShard.KEYS.contains(word) ? new String(key, US_ASCII) : word).toArray(String[]::new);
-      return send(key, (owner, alone) -> Call.of(owner, own));
-    });
+    return anyShard.ask(
+        key -> {
+          String[] own =
+              Arrays.stream(words)
+                  .map(word -> AnyShard.KEYS.contains(word) ? new String(key, US_ASCII) : word)
+                  .toArray(String[]::new);
+          return send(key, (owner, alone) -> Call.of(owner, own));
+        });
   }
 
   /** Makes the object of a command, once for each time that it is sent. */

@@ -4,10 +4,10 @@
  */
 package dev.paddock.redis.lettuce;
 
-import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.ReplicaAcks;
 import dev.paddock.redis.internal.ConnectionPolicy;
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.internal.Secrets;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
@@ -170,7 +170,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   @Override
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
-return link.send(scanCall(link, args));
+    return link.send(scanCall(link, args));
   }
 
   static Call<List<byte[]>> scanCall(Call.Owner owner, byte[][] args) {

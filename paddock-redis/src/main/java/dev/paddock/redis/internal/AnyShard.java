@@ -5,12 +5,12 @@
 package dev.paddock.redis.internal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.RedisReplyException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
@@ -21,10 +21,11 @@ import java.util.function.ObjLongConsumer;
  */
 public final class AnyShard {
   /**
-   * Keys for scripts that need none, because proxies route a script by its key. They are in the first,
-   * the last and the middle slot, and are never read or written.
+   * Keys for scripts that need none, because proxies route a script by its key. They are in the
+   * first, the last and the middle slot, and are never read or written.
    */
-  public static final List<String> KEYS = List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
+  public static final List<String> KEYS =
+      List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
 
   private static final long PATIENCE_NANOS = 250_000_000;
 
@@ -51,7 +52,8 @@ public final class AnyShard {
   }
 
   private static boolean isRefusal(Throwable error) {
-    return error instanceof RedisReplyException reply && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER;
+    return error instanceof RedisReplyException reply
+        && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER;
   }
 
   private final class Question<T> {
@@ -72,14 +74,17 @@ public final class AnyShard {
       }
       int shard = (first + turn) % keys.size();
       try {
-        command.apply(keys.get(shard).getBytes(US_ASCII)).whenComplete((reply, error) -> {
-          if (error == null) {
-            lastAnswered = shard;
-            answer.complete(reply);
-          } else {
-            onFailure(Completions.unwrapAll(error));
-          }
-        });
+        command
+            .apply(keys.get(shard).getBytes(US_ASCII))
+            .whenComplete(
+                (reply, error) -> {
+                  if (error == null) {
+                    lastAnswered = shard;
+                    answer.complete(reply);
+                  } else {
+                    onFailure(Completions.unwrapAll(error));
+                  }
+                });
         if (turn + 1 < keys.size() && !answer.isDone()) {
           timer.accept(this::askNext, PATIENCE_NANOS);
         }

@@ -113,21 +113,26 @@ public final class Router<N> {
    * Sends a command that names no key to the primary of a key. A former primary would answer it
    * too, so on a cluster a read of the key goes first, to find out whether the slot has moved.
    */
-  public <T> CompletionStage<T> sendKeyless(byte[] key, Command<N, byte @Nullable []> read, Command<N, T> command) {
+  public <T> CompletionStage<T> sendKeyless(
+      byte[] key, Command<N, byte @Nullable []> read, Command<N, T> command) {
     if (!servers.isCluster()) {
       return send(key, command);
     }
-    return send(key, (server, slot, mode) -> {
-      CompletableFuture<T> result = new CompletableFuture<>();
-      read.send(server, slot, mode).whenComplete((value, error) -> {
-        if (error == null || isMigrating(error)) {
-          forward(command.send(server, slot, mode), result);
-        } else {
-          result.completeExceptionally(error);
-        }
-      });
-      return result;
-    });
+    return send(
+        key,
+        (server, slot, mode) -> {
+          CompletableFuture<T> result = new CompletableFuture<>();
+          read.send(server, slot, mode)
+              .whenComplete(
+                  (value, error) -> {
+                    if (error == null || isMigrating(error)) {
+                      forward(command.send(server, slot, mode), result);
+                    } else {
+                      result.completeExceptionally(error);
+                    }
+                  });
+          return result;
+        });
   }
 
   private <T extends @Nullable Object> CompletionStage<T> start(

@@ -81,7 +81,8 @@ public final class ManagedEndpoint implements AutoCloseable {
 
   /** Lets a SCAN inside a script find nothing, as if the script ran on an empty shard. */
   public void hideKeysFromScripts() {
-    commands = words -> withScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
+    commands =
+        words -> withScript(words, lua -> lua.replaceAll("redis.call\\('SCAN'.*", "{'0', {}}"));
   }
 
   /** Reports another version in INFO, such as {@code 6.0}. */

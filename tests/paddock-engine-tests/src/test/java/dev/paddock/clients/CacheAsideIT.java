@@ -4,7 +4,6 @@
  */
 package dev.paddock.clients;
 
-import dev.paddock.testkit.internal.ManagedEndpoint;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,6 +24,7 @@ import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.ManagedEndpoint;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -566,7 +566,8 @@ final class CacheAsideIT extends ClientSuite {
   void deleteMatching_whereScriptsSeeAnotherShard_findsAllKeys() throws IOException {
     ManagedEndpoint endpoint = closing(new ManagedEndpoint(server.port()));
     endpoint.hideKeysFromScripts();
-    IntStream.range(0, 2_500).forEach(i -> redis.command("SET", (i % 50 == 0 ? "user:" : "team:") + i, "old"));
+    IntStream.range(0, 2_500)
+        .forEach(i -> redis.command("SET", (i % 50 == 0 ? "user:" : "team:") + i, "old"));
 
     paddock(endpoint.uri()).cacheAside("users", Codecs.string()).build().deleteMatching("user:*");
 
@@ -577,7 +578,8 @@ final class CacheAsideIT extends ClientSuite {
   @Test
   void deleteMatching_whileAPrimarysFirstSlotMoves_scansEveryPrimary() {
     RedisClusterProcess cluster = closing(RedisClusterProcess.start());
-    CacheAside<String, String> aside = paddock(cluster.uri()).cacheAside("users", Codecs.string()).build();
+    CacheAside<String, String> aside =
+        paddock(cluster.uri()).cacheAside("users", Codecs.string()).build();
     List<String> keys = List.of("a", "b", "c");
     keys.forEach(key -> aside.put(key, "old", TTL));
     cluster.migrate(0, cluster.otherMaster(0)).begin();

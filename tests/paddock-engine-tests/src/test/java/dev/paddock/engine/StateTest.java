@@ -192,13 +192,14 @@ final class StateTest {
   void backgroundStore_isNotAwaitedAtTheStart_andItsFirstCommandsWaitForIt(boolean opens) {
     CompletableFuture<Boolean> reachable = new CompletableFuture<>();
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
-      BackgroundStoreFactory slow = new BackgroundStoreFactory(
-          (environment, options) -> {
-            if (!reachable.join()) {
-              throw new StoreException("nobody listens", null, false);
-            }
-            return InMemoryPaddock.storeOn(memory.redis(), "slow").open(environment, options);
-          });
+      BackgroundStoreFactory slow =
+          new BackgroundStoreFactory(
+              (environment, options) -> {
+                if (!reachable.join()) {
+                  throw new StoreException("nobody listens", null, false);
+                }
+                return InMemoryPaddock.storeOn(memory.redis(), "slow").open(environment, options);
+              });
       try (Paddock paddock =
           Paddock.newBuilder()
               .store(slow)

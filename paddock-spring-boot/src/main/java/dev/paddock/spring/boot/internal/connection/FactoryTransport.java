@@ -4,15 +4,15 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
-import dev.paddock.redis.internal.AnyShard;
-import dev.paddock.redis.internal.KeyScanner;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
+import dev.paddock.redis.internal.AnyShard;
+import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spring.boot.internal.connection.Lanes.Lane;
@@ -72,8 +72,13 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     this.route = route;
     this.ownsRoute = ownsRoute;
     this.avoidsReplicas = FactoryStores.maySendScriptsToReplicas(route.factory());
-    this.anyShard = new AnyShard(FactoryStores.mayBeCluster(route.factory()) ? AnyShard.KEYS : AnyShard.KEYS.subList(0, 1),
-        (task, nanos) -> CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
+    this.anyShard =
+        new AnyShard(
+            FactoryStores.mayBeCluster(route.factory())
+                ? AnyShard.KEYS
+                : AnyShard.KEYS.subList(0, 1),
+            (task, nanos) ->
+                CompletableFuture.delayedExecutor(nanos, NANOSECONDS, Runnable::run).execute(task));
     // The scripts of adopted caches, which share their route, reply with one value.
     this.blockingReply =
         ownsRoute && FactoryStores.isLettuce(route.factory()) ? ReturnType.MULTI : ReturnType.VALUE;
@@ -144,9 +149,17 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
       // Spring cannot resume a SCAN on a chosen primary.
       return null;
     }
-    return send(null, Lane.BLOCKING,
-        redis -> reply(FactoryStores.isLettuce(factory) ? PrimaryScript.scan(factory, redis, args) : redis.execute("SCAN", args)),
-        () -> { throw new IllegalStateException("SCAN uses the blocking connection"); });
+    return send(
+        null,
+        Lane.BLOCKING,
+        redis ->
+            reply(
+                FactoryStores.isLettuce(factory)
+                    ? PrimaryScript.scan(factory, redis, args)
+                    : redis.execute("SCAN", args)),
+        () -> {
+          throw new IllegalStateException("SCAN uses the blocking connection");
+        });
   }
 
   /** The factory's servers count as one, so any of them may answer. */
@@ -158,13 +171,14 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private CompletionStage<Long> scriptTime(byte[] probe) {
     return eval(TIME, new byte[][] {probe}, new byte[0][])
         .thenApply(reply -> Long.parseLong(new String(reply.get(0), UTF_8)))
-        .exceptionallyCompose(failure -> {
-          if (!DENIED_KEY.matcher(String.valueOf(failure.getMessage())).find()) {
-            return CompletableFuture.failedFuture(failure);
-          }
-          probeKeysDenied = true;
-          return plainTime();
-        });
+        .exceptionallyCompose(
+            failure -> {
+              if (!DENIED_KEY.matcher(String.valueOf(failure.getMessage())).find()) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              probeKeysDenied = true;
+              return plainTime();
+            });
   }
 
   /** Milliseconds are the only precision that all clients agree on. */

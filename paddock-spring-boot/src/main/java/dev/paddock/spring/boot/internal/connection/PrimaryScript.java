@@ -18,8 +18,8 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * Old versions of Lettuce count their own EVAL, EVALSHA and SCAN as reads, and send them to a replica. A
- * command that they do not know goes to the primary.
+ * Old versions of Lettuce count their own EVAL, EVALSHA and SCAN as reads, and send them to a
+ * replica. A command that they do not know goes to the primary.
  */
 @SuppressWarnings("deprecation") // Old versions need the name() that an enum has.
 enum PrimaryScript implements ProtocolKeyword {
@@ -33,7 +33,8 @@ enum PrimaryScript implements ProtocolKeyword {
   }
 
   static Object scan(RedisConnectionFactory factory, RedisConnection connection, byte[][] args) {
-    return SCAN.send(factory, connection, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
+    return SCAN.send(
+        factory, connection, new CommandArgs<>(ByteArrayCodec.INSTANCE).addValues(args));
   }
 
   Object run(
@@ -48,7 +49,8 @@ enum PrimaryScript implements ProtocolKeyword {
   }
 
   @SuppressWarnings("unchecked") // Spring's connections use the byte array codec.
-  private Object send(RedisConnectionFactory factory, RedisConnection connection, CommandArgs<byte[], byte[]> all) {
+  private Object send(
+      RedisConnectionFactory factory, RedisConnection connection, CommandArgs<byte[], byte[]> all) {
     var commands = (BaseRedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
     try {
       return LettuceFutures.awaitOrCancel(

@@ -4,8 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
-import dev.paddock.spring.boot.internal.Workers;
-import java.util.concurrent.CompletableFuture;
 import dev.paddock.Paddock;
 import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.internal.claim.RawValues;
@@ -14,6 +12,7 @@ import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.Workers;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
@@ -22,6 +21,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -67,11 +67,12 @@ public final class AdoptedStore {
     this.cluster = FactoryStores.mayBeCluster(route.factory());
     this.properties = properties;
     this.protection = protection;
-    this.store = new BackgroundStoreFactory(
-        (environment, options) -> {
-          route.enableSubscriptions(environment);
-          return AdoptedForm.open(new FactoryTransport(route, false), environment, options);
-        });
+    this.store =
+        new BackgroundStoreFactory(
+            (environment, options) -> {
+              route.enableSubscriptions(environment);
+              return AdoptedForm.open(new FactoryTransport(route, false), environment, options);
+            });
     // Its class reads scripts from the jar, which an eviction on an event loop must not do.
     var unused = new KeyDeleter(this, route);
     this.paddock = builder.store(store).build();
@@ -94,7 +95,8 @@ public final class AdoptedStore {
 
   /** Lets the startup wait briefly, so that a healthy Redis is usually connected afterwards. */
   public void awaitConnection() {
-    Workers.awaitQuietly(connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
+    Workers.awaitQuietly(
+        connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
   }
 
   /** Returns what a front keeps for each store. */

@@ -205,7 +205,8 @@ public final class ProtectionSwitch
     lock.lock();
     try {
       change.run();
-      engines.forEach((store, byName) -> byName.forEach((cache, engine) -> apply(store, cache, engine)));
+      engines.forEach(
+          (store, byName) -> byName.forEach((cache, engine) -> apply(store, cache, engine)));
       // Only now, because a released caller may go on to claim a key of its method's next cache.
       engines.values().forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {
@@ -216,9 +217,9 @@ public final class ProtectionSwitch
   /** A switch at runtime may not have reached the other instances, whose loads rely on leases. */
   private void apply(AdoptedStore store, String cache, Coordinator engine) {
     ProtectionMode mode = get(cache);
- if (mode == ProtectionMode.ON) {
- store.connect();
- }
+    if (mode == ProtectionMode.ON) {
+      store.connect();
+    }
     boolean revokes = allSwitched != null || isSwitched(cache) || mode != atStartup.get(cache);
     engine.setBypass(
         mode == ProtectionMode.ON
