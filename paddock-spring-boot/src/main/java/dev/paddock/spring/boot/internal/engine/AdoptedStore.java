@@ -127,10 +127,7 @@ public final class AdoptedStore {
   }
 
   public Duration commandTimeout() {
-    return commandTimeout(properties);
-  }
 
-  public static Duration commandTimeout(PaddockProperties properties) {
     return Objects.requireNonNullElse(properties.getCommandTimeout(), DEFAULT_COMMAND_TIMEOUT);
   }
 
