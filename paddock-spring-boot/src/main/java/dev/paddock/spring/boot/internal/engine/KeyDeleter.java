@@ -47,7 +47,7 @@ public class KeyDeleter extends RedisDeleter {
 
   /** On the signalled route, only the application knows the shard of a value. */
   protected final boolean isOffShard(byte[] key) {
-    return isDirect() && !replays ? route.server().isOffShard(key) : !route.server().joinsSlots();
+    return (isDirect() && !replays) ? route.server().isOffShard(key) : !route.server().joinsSlots();
   }
 
   @Override
