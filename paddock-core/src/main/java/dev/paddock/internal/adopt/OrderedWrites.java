@@ -450,7 +450,9 @@ final class OrderedWrites implements Writes {
       return DONE;
     }
     if (ledger.restart(clear)) {
-      sweep(clear, revocations.revokeAll(clear));
+      sweep(
+          clear,
+          Attempt.call(clear.deleter::checkShards).thenCompose(up -> revocations.revokeAll(clear)));
     }
     return clear.attempt;
   }

@@ -52,6 +52,11 @@ public interface Deleter {
     return this;
   }
 
+  /** Fails while a shard is down, so that the replays of a clear do not keep listing the others. */
+  default CompletionStage<?> checkShards() {
+    return CompletableFuture.completedFuture(true);
+  }
+
   /** Deletes the lease records of some keys, in one command if possible. */
   default CompletionStage<?> revoke(List<KeyRange> keys) {
     return CompletableFuture.completedFuture(true);

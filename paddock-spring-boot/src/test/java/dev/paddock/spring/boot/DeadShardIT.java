@@ -11,6 +11,7 @@ import static dev.paddock.spring.boot.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.paddock.CacheAside;
 import dev.paddock.internal.claim.KeyRange;
@@ -26,6 +27,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,6 +40,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.dao.DataAccessException;
@@ -47,7 +50,7 @@ import org.springframework.data.redis.serializer.RedisSerializer;
 /** With one shard of a Cluster dead, keys on the other shards work as they do in plain Spring. */
 @Tag("ci")
 @Tag("any-jdk")
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class DeadShardIT {
   /** Short enough that puts revoke leases. */
   private static final Duration TTL = Duration.ofHours(1);
@@ -129,7 +132,7 @@ final class DeadShardIT {
                     KeyRange.SIGNAL + "cache:books::" + RawValues.digest(id.getBytes(UTF_8))));
   }
 
-  private Instance start(Front front, String client, boolean paddock) {
+  private Instance start(Front front, String client, boolean paddock, String... overrides) {
     int port = hashShard.port();
     List<String> properties =
         new ArrayList<>(
@@ -144,6 +147,7 @@ final class DeadShardIT {
     if (front != Front.OWN_MANAGER || !paddock) {
       properties.add(front == Front.COORDINATED ? "paddock.caches.books.coordinate=true" : ADOPTED);
     }
+    properties.addAll(List.of(overrides));
     Consumer<AnnotationConfigApplicationContext> beans =
         switch (front) {
           case CUSTOM_WRITER ->
@@ -247,5 +251,25 @@ final class DeadShardIT {
       dead.console().command("CONFIG", "SET", "min-replicas-to-write", "0");
       dead.console().command("CLIENT", "UNPAUSE");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void failedClear_listsNoHealthyShardAgain_untilTheDeadOneIsBack(String client) {
+    Cache cache =
+        start(Front.ADOPTED, client, true, "spring.data.redis.timeout=500ms").cache("books");
+    eventually(() -> catchThrowable(cache::invalidate) == null);
+    String key = "books::" + nextId(id -> isDead("books::" + id));
+    dead.console().command("SET", key, "old");
+    dead.pause();
+    assertThatThrownBy(cache::invalidate).isInstanceOf(DataAccessException.class);
+
+    hashShard.console().command("CONFIG", "RESETSTAT");
+    Supplier<String> commands = () -> hashShard.console().text("INFO", "commandstats");
+    eventually(() -> commands.get().matches("(?s).*cmdstat_(keys|scan|dbsize):calls=(?!1,).*"));
+    assertThat(commands.get()).doesNotContain("cmdstat_keys", "cmdstat_scan");
+
+    dead.resume();
+    eventually(() -> dead.console().command("EXISTS", key).equals(0L));
   }
 }

@@ -201,6 +201,11 @@ public final class FactoryStores {
     return !isA(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
   }
 
+  /** Whether a factory is known to reach a cluster. */
+  static boolean isCluster(RedisConnectionFactory factory) {
+    return (isLettuce(factory) || isA(JEDIS, factory)) && mayBeCluster(factory);
+  }
+
   public static boolean isStopped(RedisConnectionFactory factory) {
     return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
   }

@@ -36,6 +36,11 @@ public class KeyDeleter extends RedisDeleter {
   }
 
   @Override
+  public CompletionStage<?> checkShards() {
+    return route.checkShards();
+  }
+
+  @Override
   public boolean hasSignalledLoads() {
     return route.hasSignalledLoads();
   }
