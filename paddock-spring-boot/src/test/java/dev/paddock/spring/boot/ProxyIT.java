@@ -23,6 +23,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,13 +54,22 @@ final class ProxyIT {
   void startProxy(@TempDir Path folder) throws IOException {
     redis = closing(RedisServerProcess.start());
     recorder = closing(new ManagedEndpoint(closing(new Twemproxy(redis.port(), folder)).port()));
+    // The recorder has a thread for each connection.
+    Set<Thread> subscribers = ConcurrentHashMap.newKeySet();
     recorder.commands =
         words -> {
           if (words.get(0).matches("HELLO|CLIENT")) {
             // Applications turn these greetings off, in a different way for each client version.
             return List.of("EVAL", "return {err = 'ERR unknown command'}", "1", "any");
           }
-          sent.add(words.get(0));
+          if (words.get(0).equals("SUBSCRIBE")) {
+            subscribers.add(Thread.currentThread());
+          }
+          // Closing a failed subscription unsubscribes, which may arrive before its socket closes.
+          if (!words.get(0).equals("UNSUBSCRIBE")
+              || !subscribers.contains(Thread.currentThread())) {
+            sent.add(words.get(0));
+          }
           return words;
         };
   }
