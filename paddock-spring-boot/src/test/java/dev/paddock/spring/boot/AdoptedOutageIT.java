@@ -112,16 +112,18 @@ final class AdoptedOutageIT {
     return error != null && String.valueOf(error.getMessage()).contains("circuit breaker is open");
   }
 
-  /** A first read can time out on a slow machine, while the client connects. */
+  /**
+   * Reads until there is a hit. Any read can time out, and its method's result may then be stored,
+   * so the value does not tell a hit from a miss.
+   */
   private static void cache(Instance app, Shape shape, String id) {
     eventually(
-        () ->
-            catchThrowable(
-                    () -> {
-                      shape.read(app.library, id, () -> "cached");
-                      assertThat(shape.read(app.library, id, () -> "loaded")).isEqualTo("cached");
-                    })
-                == null);
+        () -> {
+          HeldQuery query = new HeldQuery(() -> "cached");
+          query.release();
+          return catchThrowable(() -> shape.read(app.library, id, query)) == null
+              && query.runs() == 0;
+        });
   }
 
   @ParameterizedTest
@@ -246,7 +248,7 @@ final class AdoptedOutageIT {
         .containsExactly(false, false, false, true, true);
     assertThat(errors.get(3)).hasSameClassAs(errors.get(2)).isNotSameAs(errors.get(4));
     assertThat(errors.get(3).getCause()).hasSameClassAs(errors.get(2).getCause());
-    eventually(() -> !shape.read(app.library, "1", () -> "again").equals("again"));
+    cache(app, shape, "1");
     assertThat(redis.console().command("INFO", "commandstats"))
         .asInstanceOf(BYTE_ARRAY)
         .asString()

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -883,7 +884,12 @@ final class CacheAsideIT {
       eventually(() -> catchThrowable(() -> aside.put("k", "cached")) == null);
 
       for (Runnable fault : List.<Runnable>of(own::pause, own::kill)) {
-        eventually(() -> "cached".equals(aside.get("k", TTL, () -> "loaded")));
+        eventually(
+            () -> {
+              AtomicInteger loads = new AtomicInteger();
+              aside.get("k", TTL, () -> "load " + loads.incrementAndGet());
+              return loads.get() == 0;
+            });
         fault.run();
         HeldQuery query = new HeldQuery(() -> "loaded");
         var calls = Instance.herd(4, library -> aside.get("k", TTL, query::get), app);
