@@ -18,6 +18,7 @@ import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Refreshes;
+import dev.paddock.internal.claim.WaitCounter;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.entry.EntryFactory;
 import dev.paddock.internal.load.CacheParts;
@@ -171,6 +172,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Observation observation() {
     return observation;
+  }
+
+  @Override
+  public WaitCounter waits() {
+    return flights.waits;
   }
 
   @Override

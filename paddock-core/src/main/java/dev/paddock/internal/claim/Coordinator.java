@@ -70,6 +70,8 @@ public interface Coordinator {
    */
   CompletableFuture<?> releaseLeases();
 
+  WaitCounter waits();
+
   /** Reports one of the application's own reads to listeners and meters. */
   void onRead(byte[] key, boolean hit);
 

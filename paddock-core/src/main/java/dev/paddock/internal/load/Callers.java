@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.WaitObserver;
+import dev.paddock.internal.claim.WaitCounter;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
@@ -35,6 +36,7 @@ final class Callers<K, V> {
   private final Consumer<Runnable> turn;
   private final Consumer<Call<K, V>> onMaxWait;
   private final WaitTimer timer;
+  private final WaitCounter waits;
   private final Set<Call<K, V>> covered = new LinkedHashSet<>();
   private final Set<Call<K, V>> late = new LinkedHashSet<>();
 
@@ -44,7 +46,12 @@ final class Callers<K, V> {
    * @param turn runs a task in a turn of the flight
    * @param onMaxWait takes a caller, which has been removed, whose time is over; called in a turn
    */
-  Callers(CacheParts<K, V> parts, Consumer<Runnable> turn, Consumer<Call<K, V>> onMaxWait) {
+  Callers(
+      CacheParts<K, V> parts,
+      WaitCounter waits,
+      Consumer<Runnable> turn,
+      Consumer<Call<K, V>> onMaxWait) {
+    this.waits = waits;
     this.engine = parts.engine();
     this.cache = parts.config().name();
     this.limiter = parts.limiter();
@@ -151,6 +158,7 @@ final class Callers<K, V> {
     call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();
     call.waitingSinceNanos = now;
+    waits.onStart();
     WaitObserver observer =
         call.loader instanceof WaitObserver own ? own : call.claimant().observer();
     if (observer != null) {
@@ -248,6 +256,7 @@ final class Callers<K, V> {
     }
     long nanos = engine.env().nanoTime() - call.waitingSinceNanos;
     call.waitingSinceNanos = Call.NOT_WAITING;
+    waits.onEnd();
     Consumer<WaitEnd> told = call.waitEnds;
     if (told != null) {
       call.waitEnds = null;

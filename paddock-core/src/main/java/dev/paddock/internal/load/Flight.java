@@ -183,7 +183,7 @@ public final class Flight<K, V> {
     this.key = key;
     this.mode = mode;
     this.early = early;
-    this.callers = new Callers<>(cache, serial::execute, this::onMaxWait);
+    this.callers = new Callers<>(cache, table.waits, serial::execute, this::onMaxWait);
     this.requests = new LeaseRequests<>(table, key);
     this.timeouts = new LoadTimeouts<>(table, callers, this::leaveLoad, this::retryAfter);
     this.hedging = new Hedging<>(this, table, callers, serial);

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Loader;
 import dev.paddock.PaddockInterruptedException;
+import dev.paddock.internal.claim.WaitCounter;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.limit.LoadGate;
@@ -32,6 +33,7 @@ public final class FlightTable<K, V> {
   private static final int MAX_LOADER_THREADS = 256;
 
   public final WaitPolicy waiting;
+  public final WaitCounter waits = new WaitCounter();
   final CacheParts<K, V> cache;
   final ReadCallbacks<K, V> reads;
   final Fallbacks<K, V> fallbacks;

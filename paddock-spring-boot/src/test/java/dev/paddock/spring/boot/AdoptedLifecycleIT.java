@@ -170,10 +170,6 @@ final class AdoptedLifecycleIT {
   private static void useDefaultsForConnecting(AnnotationConfigApplicationContext context) {
     var properties = (MapPropertySource) context.getEnvironment().getPropertySources().get("test");
     assertThat(properties.getSource().remove("paddock.connect-timeout")).isNotNull();
-    // It replaces the environment.
-    context.removeBeanDefinition(
-        context.getDefaultListableBeanFactory()
-            .getBeanNamesForType(WaitCounter.class, true, false)[0]);
   }
 
   @Test

@@ -186,8 +186,9 @@ final class AdoptedWritesIT {
   @ParameterizedTest
   @CsvSource({"lettuce, true", "lettuce, false", "jedis, true", "jedis, false"})
   void writeOnOneRoute_stopsLoadsOnTheOther(String client, boolean directWrite) {
-    // A direct put revokes only if its TTL is short beside the fixture's max-load-time.
-    Instance direct = start(CLIENT + client, "spring.cache.redis.time-to-live=1h");
+
+    Instance direct =
+        start(CLIENT + client, "spring.cache.redis.time-to-live=" + Instance.SHORT_TTL);
     Instance signalled =
         new Instance(
             redis.port(),
@@ -219,7 +220,7 @@ final class AdoptedWritesIT {
 
   @Test
   void commitThatComesLate_isStillCached_andStillFenced() {
-    Instance app = start();
+    Instance app = start().allowHedges();
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
 
     Instance.TRANSACTION.executeWithoutResult(

@@ -783,6 +783,7 @@ final class AdoptionIT {
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(1);
 
+    instance.allowHedges();
     Instance.TRANSACTION.executeWithoutResult(
         status -> {
           instance.library.find("2", () -> "uncommitted");
@@ -954,6 +955,6 @@ final class AdoptionIT {
     assertThat(endpoint.one("shelf:top")).containsEntry("mode", "adopted");
     assertThat(endpoint.one("books").get("settings"))
         .asString()
-        .contains("max-wait=PT7H", "cool-down=PT0S", "time-to-live=none");
+        .contains("max-wait=PT30S", "cool-down=PT0S", "time-to-live=none");
   }
 }

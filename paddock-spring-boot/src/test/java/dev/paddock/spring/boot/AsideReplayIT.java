@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot;
 
 import static dev.paddock.spring.boot.Instance.ADOPTED;
-import static dev.paddock.spring.boot.Instance.DEFAULT_WAITING;
 import static dev.paddock.spring.boot.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -38,7 +37,7 @@ final class AsideReplayIT {
 
   @Test
   void patternDeleteThatThrew_isNotReplayed() {
-    try (Instance app = new Instance(redis.port(), ADOPTED, DEFAULT_WAITING)) {
+    try (Instance app = new Instance(redis.port(), ADOPTED)) {
       CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
       aside.put("user:profile", "old");
       allowDeletes(false);
@@ -55,8 +54,7 @@ final class AsideReplayIT {
   @Test
   void patternDeleteThatReturnedWhenQueued_hidesTheOldValues_andIsReplayed() {
     try (Instance app =
-        new Instance(
-            redis.port(), ADOPTED, DEFAULT_WAITING, "paddock.defaults.return-when-queued=true")) {
+        new Instance(redis.port(), ADOPTED, "paddock.defaults.return-when-queued=true")) {
       CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
       aside.put("user:1", "old");
       aside.put("user:2", "old");
@@ -73,7 +71,7 @@ final class AsideReplayIT {
   @ParameterizedTest
   @CsvSource({"OFF, false", "OBSERVE, false", "ON, true"})
   void replay_sparesALaterPut(ProtectionMode mode, boolean pipelined) {
-    try (Instance app = new Instance(redis.port(), ADOPTED, DEFAULT_WAITING)) {
+    try (Instance app = new Instance(redis.port(), ADOPTED)) {
       CacheAside<String, String> aside = Templates.aside(app, Templates.plain(app));
       allowDeletes(false);
       assertThatThrownBy(() -> aside.delete("code")).isInstanceOf(DataAccessException.class);

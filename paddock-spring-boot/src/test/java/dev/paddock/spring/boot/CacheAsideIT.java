@@ -64,7 +64,6 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Cache-aside on a {@code RedisTemplate}, compared with "get, if null load, set". */
-@Tag("ci")
 @Tag("any-jdk")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class CacheAsideIT {
@@ -525,7 +524,8 @@ final class CacheAsideIT {
     List<Runnable> steps = new ArrayList<>();
     steps.add(() -> redis.command("CLIENT", "PAUSE", 60_000, "WRITE"));
     // Waiting for a paused Redis even once per key would outlast the test's timeout.
-    IntStream.range(0, 10).forEach(id -> steps.add(() -> aside.put("other" + id, "v", TTL)));
+    IntStream.range(0, 10)
+        .forEach(id -> steps.add(() -> aside.put("other" + id, "v", Instance.SHORT_TTL)));
     steps.add(() -> aside.delete("k"));
     for (byte[] lease : leases) {
       RedisCallback<Boolean> exists = connection -> connection.keyCommands().exists(lease);
@@ -864,8 +864,10 @@ final class CacheAsideIT {
             "spring.data.redis.username=unscripted",
             "spring.data.redis.password=secret")) {
       leasesOnBothRoutes("k");
-      strings(app).put("k", "v", TTL);
-      assertThat(contents()).last().isEqualTo("v".getBytes(UTF_8));
+      strings(app).put("k", "v", Instance.SHORT_TTL);
+      assertThat(keys()).hasSize(1);
+      assertThat(stored("k")).isEqualTo("v");
+      assertThat((Long) redis.command("TTL", "k")).isBetween(29L, 59L);
     }
   }
 

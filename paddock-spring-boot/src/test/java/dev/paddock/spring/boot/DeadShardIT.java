@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot;
 
 import static dev.paddock.spring.boot.Instance.ADOPTED;
-import static dev.paddock.spring.boot.Instance.DEFAULT_WAITING;
 import static dev.paddock.spring.boot.Instance.TRANSACTION;
 import static dev.paddock.spring.boot.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -53,7 +52,7 @@ import org.springframework.data.redis.serializer.RedisSerializer;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class DeadShardIT {
   /** Short enough that puts revoke leases. */
-  private static final Duration TTL = Duration.ofHours(1);
+  private static final Duration TTL = Instance.SHORT_TTL;
 
   /** A call that waits for this long fails the test. */
   private static final String FOREVER = "10m";
@@ -137,7 +136,6 @@ final class DeadShardIT {
     List<String> properties =
         new ArrayList<>(
             List.of(
-                DEFAULT_WAITING,
                 "paddock.enabled=" + paddock,
                 "paddock.command-timeout=" + (front.needsOneShard ? FOREVER : "1s"),
                 "spring.cache.redis.time-to-live=" + TTL,

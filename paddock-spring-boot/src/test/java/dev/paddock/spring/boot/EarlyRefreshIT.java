@@ -41,7 +41,6 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Early refresh of adopted caches. Values are due as soon as a process knows their expiry. */
-@Tag("ci")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(OutputCaptureExtension.class)
 final class EarlyRefreshIT {
@@ -389,6 +388,7 @@ final class EarlyRefreshIT {
     }
   }
 
+  @Tag("ci")
   @ParameterizedTest
   @EnumSource(names = {"PLAIN", "SYNC", "FUTURE"})
   void whileRedisPausesWrites_aRefreshHoldsUpNoRead(Shape shape) {

@@ -8,15 +8,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.paddock.CacheEvent;
+import dev.paddock.CacheEvent.ExtraLoad;
+import dev.paddock.Paddock;
+import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.spring.boot.internal.intercept.Protection;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
@@ -31,18 +38,27 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ClassUtils;
 
-/** One running instance of an application that has a {@link Library}. */
+/**
+ * One running instance of an application that has a {@link Library}.
+ *
+ * <p>It runs Paddock's defaults, including hedging and bypass. Only timeouts and the lease are
+ * longer, so that a slow machine does not look like an outage or a crash.
+ */
 final class Instance implements AutoCloseable {
   static final String ADOPTED = "spring.cache.type=redis";
   static final String WITHOUT_PADDOCK = "paddock.enabled=false";
-  static final String DEFAULT_WAITING = "test.waiting=default";
+
+  /** A put with this TTL revokes leases, because it is less than twice {@code max-load-time}. */
+  static final Duration SHORT_TTL = Duration.ofSeconds(59);
+
   static final TransactionTemplate TRANSACTION =
       new TransactionTemplate(
           new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
 
   final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
   final Library library;
-  private final WaitCounter waits = new WaitCounter();
+  private final List<CacheEvent> hedges = new CopyOnWriteArrayList<>();
+  private boolean hedgesAllowed;
 
   @EnableCaching
   static class Setup {
@@ -63,16 +79,14 @@ final class Instance implements AutoCloseable {
             "spring.data.redis.timeout=1m",
             "paddock.command-timeout=1m",
             "paddock.connect-timeout=1m",
-            "paddock.defaults.lease-time=1m",
-            "paddock.defaults.max-load-time=" + WaitCounter.MAX_LOAD_TIME)
+            "paddock.defaults.lease-time=1m")
         .and(properties)
         .applyTo(context);
-    if (!List.of(properties).contains(DEFAULT_WAITING)) {
-      // Tests hold a load for as long as a slow machine needs to gather its waiters.
-      TestPropertyValues.of("paddock.defaults.adaptive-waiting=false").applyTo(context);
-    }
+
     context.register(Setup.class, Library.class);
-    context.registerBean(WaitCounter.class, () -> waits);
+
+    context.registerBean(
+        "hedges", PaddockCustomizer.class, () -> builder -> builder.listener(this::onEvent));
     beans.accept(context);
     context.register(Contexts.autoConfigurations());
     context.refresh();
@@ -88,9 +102,42 @@ final class Instance implements AutoCloseable {
             () -> manager.apply(context.getBean(RedisConnectionFactory.class)));
   }
 
+  private void onEvent(CacheEvent event) {
+    if (event instanceof ExtraLoad load && load.cause() == ExtraLoad.Cause.HEDGED) {
+      hedges.add(load);
+    }
+  }
+
+  /** Without this, a hedged load fails the test, because it could hide a waiter that is stuck. */
+  Instance allowHedges() {
+    hedgesAllowed = true;
+    return this;
+  }
+
   /** How many waits have started so far. */
   int waits() {
-    return waits.started.get();
+    return (int) coordinators().mapToLong(each -> each.waits().started()).sum();
+  }
+
+  /**
+   * Waits until all background writes, replays and fills have ended. No load may be held. It does
+   * not see the writes of an unprotected cache.
+   */
+  void awaitIdle() {
+    eventually(
+        () ->
+            engines().allMatch(engine -> engine.state().flights() == 0)
+                && coordinators().allMatch(each -> each.writes().isIdle())
+                && Protection.adoptedStores(context.getBeanFactory())
+                    .allMatch(store -> store.route().idle().isDone()));
+  }
+
+  private Stream<Paddock> engines() {
+    return Protection.engines(context.getBeanFactory()).stream();
+  }
+
+  private Stream<Coordinator> coordinators() {
+    return engines().flatMap(engine -> engine.caches().stream()).map(Coordinator::of);
   }
 
   Cache cache(String name) {
@@ -113,7 +160,12 @@ final class Instance implements AutoCloseable {
 
   static void awaitWaiters(int count, Instance... fleet) {
     eventually(
-        () -> Arrays.stream(fleet).mapToInt(each -> each.waits.waiting.get()).sum() == count);
+        () ->
+            Arrays.stream(fleet)
+                    .flatMap(Instance::coordinators)
+                    .mapToLong(each -> each.waits().waiting())
+                    .sum()
+                == count);
   }
 
   /** Starts callers on all instances in turn, and returns once all but one of them wait. */
@@ -140,5 +192,8 @@ final class Instance implements AutoCloseable {
   @Override
   public void close() {
     context.close();
+    if (!hedgesAllowed) {
+      assertThat(hedges).as("hedged loads that the test did not allow").isEmpty();
+    }
   }
 }

@@ -82,7 +82,7 @@ final class LostReplyIT implements NettyCustomizer {
                     beans.registerBean(
                         LettuceConnectionFactory.class, () -> factory(redis.port(), resources)),
                 Instance.ADOPTED,
-                "spring.cache.redis.time-to-live=1h")) {
+                "spring.cache.redis.time-to-live=" + Instance.SHORT_TTL)) {
       test.accept(redis, app);
       assertThat(lost).hasValue(null);
     } finally {
@@ -106,7 +106,6 @@ final class LostReplyIT implements NettyCustomizer {
         });
   }
 
-  /** The TTL is below the fixture's {@code max-load-time}, so the put revokes first. */
   @Test
   void putWhoseRevocationGetsNoReply_isSentAfterTheClientsTimeout() {
     run(

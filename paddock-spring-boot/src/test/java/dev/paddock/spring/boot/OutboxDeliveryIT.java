@@ -252,7 +252,12 @@ final class OutboxDeliveryIT {
   @Test
   void outage_onlyTheFirstWriterWaitsForItsDelivery() {
     RedisServerProcess redis = redis();
-    start(redis.port(), "paddock.command-timeout=2s", "paddock.outbox.poll-interval=1m");
+    // On Spring Boot 3, the application's own evictions wait for its client's timeout.
+    start(
+        redis.port(),
+        "spring.data.redis.timeout=5s",
+        "paddock.command-timeout=2s",
+        "paddock.outbox.poll-interval=1m");
     prices.change("warm");
     redis.pause();
     try {

@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot;
 
 import static dev.paddock.spring.boot.Instance.ADOPTED;
-import static dev.paddock.spring.boot.Instance.DEFAULT_WAITING;
 import static dev.paddock.spring.boot.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,8 +28,6 @@ final class PlainPutIT {
     return new Instance(
         redis.port(),
         ADOPTED,
-        DEFAULT_WAITING,
-        "paddock.defaults.max-load-time=30s",
         "spring.data.redis.client-type=" + client,
         "spring.cache.redis.time-to-live=" + ttl);
   }
@@ -75,7 +72,7 @@ final class PlainPutIT {
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
   void shortLivedPut_revokesTheLeasesOfBothRoutes(String client) {
-    Duration ttl = Duration.ofSeconds(59);
+    Duration ttl = Instance.SHORT_TTL;
     try (Instance app = start(client, ttl)) {
       putDuringLoads(app, ttl);
       assertThat(leases()).isEmpty();

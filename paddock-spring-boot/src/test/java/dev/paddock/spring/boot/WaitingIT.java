@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,9 +29,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * The default waiting policy, in adopted caches and in Paddock's own. A held load never ends before
- * its waiters do, and {@code max-load-time} is hours away.
+ * its waiters do.
  */
-@Tag("ci")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class WaitingIT {
   private static final String NATIVE = "paddock.enabled=true";
@@ -58,7 +56,7 @@ final class WaitingIT {
     return INSTANCES.computeIfAbsent(
         mode,
         any -> {
-          Instance instance = new Instance(redis.port(), mode, Instance.DEFAULT_WAITING);
+          Instance instance = new Instance(redis.port(), mode).allowHedges();
           for (int i = 0; i < 8; i++) {
             for (Shape shape : Shape.values()) {
               shape.read(instance.library, UUID.randomUUID().toString(), () -> "quick");
@@ -166,7 +164,7 @@ final class WaitingIT {
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, NATIVE})
   void cancelledMono_goesOnForItsWaiters(String mode) {
-    // Strict waiting, so that the waiter's answer can only come from the first load.
+    // An instance of its own, where a hedged load fails the test.
     try (Instance instance = new Instance(redis.port(), mode)) {
       CompletableFuture<String> source = new CompletableFuture<>();
       AtomicBoolean started = new AtomicBoolean();
