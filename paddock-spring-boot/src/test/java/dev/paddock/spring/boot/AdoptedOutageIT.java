@@ -300,7 +300,8 @@ final class AdoptedOutageIT {
     } finally {
       redis.resume();
     }
-    eventually(() -> redis.console().command("EXISTS", "books::1").equals(0L));
+    app.awaitIdle();
+    assertThat(redis.console().command("EXISTS", "books::1")).isEqualTo(0L);
     cache(app, Shape.PLAIN, "1");
   }
 
@@ -318,7 +319,8 @@ final class AdoptedOutageIT {
       redis.console().command("CLIENT", "UNPAUSE");
     }
 
-    eventually(() -> app.cache("books").get("2") != null);
+    app.awaitIdle();
+    assertThat(app.cache("books").get("2")).isNotNull();
   }
 
   @Tag("ci")

@@ -90,7 +90,8 @@ final class AdoptedWritesIT {
             change.accept(own);
             return "loaded";
           });
-      eventually(() -> "loaded".equals(cached(app, own)));
+      app.awaitIdle();
+      assertThat(cached(app, own)).isEqualTo("loaded");
 
       String contested = UUID.randomUUID().toString();
       library.find(
@@ -232,7 +233,8 @@ final class AdoptedWritesIT {
           later(() -> app.cache("books").evictIfPresent("evicted")).join();
         });
 
-    eventually(() -> "loaded".equals(cached(app, "kept")));
+    app.awaitIdle();
+    assertThat(cached(app, "kept")).isEqualTo("loaded");
     assertThat(app.library.find("evicted", () -> "new")).isEqualTo("new");
   }
 
@@ -276,7 +278,8 @@ final class AdoptedWritesIT {
     Instance app = start();
     Cache books = app.cache("books");
     books.put("old", "old");
-    eventually(() -> !keys("books::old").isEmpty());
+    app.awaitIdle();
+    assertThat(keys("books::old")).isNotEmpty();
     redis
         .console()
         .command("EVAL", "for i = 1, 30000 do redis.call('SET', 'books::' .. i, 'x') end", "0");
@@ -286,7 +289,8 @@ final class AdoptedWritesIT {
 
     assertThat(cached(app, "old")).isNull();
     assertThat(cached(app, "7")).isEqualTo("put");
-    eventually(() -> redis.console().command("DBSIZE").equals(1L));
+    app.awaitIdle();
+    assertThat(redis.console().command("DBSIZE")).isEqualTo(1L);
     assertThat(cached(app, "7")).isEqualTo("put");
   }
 
@@ -308,7 +312,8 @@ final class AdoptedWritesIT {
     Instance app = start(CLIENT + client);
     Cache books = app.cache("books");
     books.put("old", "old");
-    eventually(() -> !keys("books::old").isEmpty());
+    app.awaitIdle();
+    assertThat(keys("books::old")).isNotEmpty();
     redis.console().command("ACL", "SETUSER", "default", "-keys", "-scan");
 
     app.library.evictAll();
@@ -317,7 +322,8 @@ final class AdoptedWritesIT {
     assertThat(cached(app, "new")).isEqualTo("put");
 
     redis.console().command("ACL", "SETUSER", "default", "+scan");
-    eventually(() -> redis.console().command("EXISTS", "books::old").equals(0L));
+    app.awaitIdle();
+    assertThat(redis.console().command("EXISTS", "books::old")).isEqualTo(0L);
     assertThat(cached(app, "new")).isEqualTo("put");
   }
 

@@ -242,9 +242,10 @@ final class AdoptionIT {
 
   @Test
   void hit_isOneCommand() {
-    Library library = start(ADOPTED).library;
+    Instance app = start(ADOPTED);
+    Library library = app.library;
     library.unless("1", () -> "Tides");
-    eventually(() -> exists("books::1"));
+    app.awaitIdle();
     redis.console().command("CONFIG", "RESETSTAT");
     library.unless("1", () -> "cold");
     assertThat(new String((byte[]) redis.console().command("INFO", "commandstats"), UTF_8).lines())

@@ -5,12 +5,10 @@
 package dev.paddock.spring.boot;
 
 import static dev.paddock.spring.boot.Instance.ADOPTED;
-import static dev.paddock.spring.boot.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.CacheAside;
-import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.testkit.RedisServerProcess;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -31,8 +29,7 @@ final class AsideReplayIT {
 
   private void awaitReplays(Instance app) {
     allowDeletes(true);
-    eventually(
-        () -> !Protection.problems(app.context.getBeanFactory()).toString().contains("QUEUED"));
+    app.awaitIdle();
   }
 
   @Test

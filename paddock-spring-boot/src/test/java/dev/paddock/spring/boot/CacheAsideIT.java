@@ -463,7 +463,8 @@ final class CacheAsideIT {
       redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
     }
 
-    eventually(() -> keys().isEmpty());
+    lettuce.awaitIdle();
+    assertThat(keys()).isEmpty();
     eventually(
         () ->
             aside.get("k", TTL, () -> "new") != null
@@ -800,7 +801,8 @@ final class CacheAsideIT {
     } finally {
       redis.command("CONFIG", "SET", "min-replicas-to-write", "0");
     }
-    eventually(() -> stored("k") == null);
+    lettuce.awaitIdle();
+    assertThat(stored("k")).isNull();
     eventually(
         () ->
             aside.get("k", TTL, () -> "new") != null

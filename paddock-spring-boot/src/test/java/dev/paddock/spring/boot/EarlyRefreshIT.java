@@ -83,7 +83,8 @@ final class EarlyRefreshIT {
     String cache = shape == Shape.LIST || shape == Shape.FLUX ? "lists" : "books";
     other.cache(cache).put(id, cache.equals("lists") ? new ArrayList<>(List.of("old")) : "old");
     String stored = cache + "::" + id;
-    eventually(() -> client.expire(stored, Duration.ofHours(1)));
+    other.awaitIdle();
+    assertThat(client.expire(stored, Duration.ofHours(1))).isTrue();
     return stored;
   }
 
@@ -129,7 +130,8 @@ final class EarlyRefreshIT {
     query.release();
 
     assertThat(refresher.join()).isEqualTo("new");
-    eventually(() -> secondsLeft(stored) > 9 * HOUR);
+    app.awaitIdle();
+    assertThat(secondsLeft(stored)).isGreaterThan(9 * HOUR);
     assertThat(query.runs()).isEqualTo(1);
     assertThat(shape.read(other.library, id, () -> "new")).isEqualTo("new");
     assertThat(client.keys("*" + id)).as("other caches are left alone").containsExactly(stored);
@@ -189,8 +191,8 @@ final class EarlyRefreshIT {
       Library.TENANT.remove();
     }
 
-    // With a background writer, the hits that follow a refresh can overtake its fill.
-    eventually(() -> secondsLeft(key) > 9 * HOUR);
+    app.awaitIdle();
+    assertThat(secondsLeft(key)).isGreaterThan(9 * HOUR);
     assertThat(other.cache("books").get(id, String.class)).isEqualTo("north");
   }
 
@@ -288,7 +290,8 @@ final class EarlyRefreshIT {
 
     assertThat(hits(() -> app.library.unless(id, delegating))).contains("new");
 
-    eventually(() -> "new".equals(other.cache("books").get(id, String.class)));
+    app.awaitIdle();
+    assertThat(other.cache("books").get(id, String.class)).isEqualTo("new");
   }
 
   @Test
@@ -336,7 +339,8 @@ final class EarlyRefreshIT {
             "paddock.defaults.jitter=0.5",
             "paddock.defaults.time-to-live=1m")) {
       store.library.save(id, "code");
-      eventually(() -> secondsLeft(key) > 10 * HOUR - 120);
+      store.awaitIdle();
+      assertThat(secondsLeft(key)).isGreaterThan(10 * HOUR - 120);
       client.expire(key, Duration.ofHours(1));
 
       assertThat(hits(() -> store.library.find(id, counted(() -> null)))).containsOnly("code");
@@ -363,7 +367,9 @@ final class EarlyRefreshIT {
         own.cache("books").putIfAbsent(id + "absent" + i, "v");
       }
       own.library.list(id, () -> "v");
-      eventually(() -> client.keys(key + "*").size() == 25 && client.hasKey("lists::" + id));
+      own.awaitIdle();
+      assertThat(client.keys(key + "*")).hasSize(25);
+      assertThat(client.hasKey("lists::" + id)).isTrue();
     }
 
     List<Long> ttls = client.keys(key + "*").stream().map(EarlyRefreshIT::secondsLeft).toList();

@@ -111,7 +111,8 @@ final class LostReplyIT implements NettyCustomizer {
     run(
         (redis, app) -> {
           app.library.save("1", "first");
-          eventually(() -> redis.console().command("EXISTS", "books::1").equals(1L));
+          app.awaitIdle();
+          assertThat(redis.console().command("EXISTS", "books::1")).isEqualTo(1L);
           lost.set("UNLINK");
           app.library.save("2", "second");
           eventually(() -> redis.console().command("EXISTS", "books::2").equals(1L));

@@ -354,8 +354,7 @@ final class OutboxLateValuesIT {
           words -> {
             if (words.get(0).equals("SET")) {
               other.context.getBean(Prices.class).change("k");
-              // A read waits for the eviction that Spring sends in the background.
-              cached(other, "k");
+              other.awaitIdle();
             }
             return words;
           };

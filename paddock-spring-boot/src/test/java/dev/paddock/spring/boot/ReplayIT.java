@@ -95,7 +95,7 @@ final class ReplayIT {
     for (Consumer<String> write : writes) {
       String id = UUID.randomUUID().toString();
       here.find(id, () -> "old");
-      eventually(() -> there.cache("books").get(id) != null);
+      app.awaitIdle();
       rejectWrites(true);
       write.accept(id);
       for (var shape :
@@ -122,6 +122,7 @@ final class ReplayIT {
     Instance there = start(false, mode);
     there.library.find("1", () -> "old");
     there.library.list("1", () -> "old");
+    there.awaitIdle();
     try (FaultProxy proxy = FaultProxy.to(redis.port());
         Instance here =
             start(
@@ -155,7 +156,8 @@ final class ReplayIT {
     Instance app = start(true, mode, "spring.data.redis.client-type=" + client);
     Instance there = start(false, mode);
     app.library.find("1", () -> "old");
-    eventually(() -> "old".equals(there.cache("books").get("1", String.class)));
+    app.awaitIdle();
+    assertThat(there.cache("books").get("1", String.class)).isEqualTo("old");
     rejectWrites(true);
     app.library.evict("1");
     eventually(() -> pending() == 1);

@@ -218,9 +218,11 @@ final class SpringAclIT {
       }
       Cache books = first.cache("books");
       books.put("a", "put");
-      Instance.eventually(() -> second.cache("books").get("a") != null);
+      first.awaitIdle();
+      assertThat(second.cache("books").get("a")).isNotNull();
       books.evict("a");
-      Instance.eventually(() -> second.library.find("a", () -> "evicted").equals("evicted"));
+      first.awaitIdle();
+      assertThat(second.library.find("a", () -> "evicted")).isEqualTo("evicted");
       books.putIfAbsent("b", "put");
       books.clear();
       Instance.eventually(() -> second.library.find("a", () -> "cleared").equals("cleared"));

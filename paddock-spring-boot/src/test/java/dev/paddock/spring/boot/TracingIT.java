@@ -143,8 +143,7 @@ final class TracingIT {
               shape.isBlocking() ? List.of("miss > load", "load > query") : List.of("miss > load"));
       assertThat(SPANS.toString()).doesNotContain(id);
 
-      // This call may still wait for a fill in the background.
-      shape.read(library, id + shape, TracingIT::query);
+      instance(mode).awaitIdle();
       SPANS.clear();
       observe("hit", () -> shape.read(library, id + shape, TracingIT::query));
       assertThat(tree()).as("hit of %s", shape).isEmpty();
