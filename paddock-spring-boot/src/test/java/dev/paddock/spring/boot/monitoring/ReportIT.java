@@ -1,0 +1,313 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.monitoring;
+
+import static dev.paddock.spring.boot.fixture.Instance.ADOPTED;
+import static dev.paddock.spring.boot.fixture.Instance.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.CacheAside;
+import dev.paddock.HotKeys;
+import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.PaddockSwitch;
+import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.fixture.HeldQuery;
+import dev.paddock.spring.boot.fixture.HomeMade;
+import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.fixture.LenientErrors;
+import dev.paddock.spring.boot.fixture.Library;
+import dev.paddock.spring.boot.fixture.TemplateWriter;
+import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
+import dev.paddock.testkit.RedisServerProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.target.HotSwappableTargetSource;
+import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cache.CacheManager;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.core.StringRedisTemplate;
+
+/** The report's figures are what the callers did, for every kind of cache. */
+@ExtendWith(OutputCaptureExtension.class)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class ReportIT {
+  private static final String COUNTING = "paddock.report-interval=1h";
+
+  private final RedisServerProcess redis = RedisServerProcess.start();
+  private final List<Instance> started = new ArrayList<>();
+
+  enum Kind {
+    ADOPTED,
+    CUSTOM_WRITER,
+    COORDINATED,
+    OWN
+  }
+
+  @AfterEach
+  void stop() {
+    started.forEach(Instance::close);
+    redis.close();
+  }
+
+  private Instance start(Consumer<AnnotationConfigApplicationContext> beans, String... properties) {
+    started.add(new Instance(redis.port(), beans, properties));
+    return started.get(started.size() - 1);
+  }
+
+  private Instance start(String... properties) {
+    return start(context -> {}, properties);
+  }
+
+  private Instance start(Kind kind) {
+    return switch (kind) {
+      case ADOPTED -> start(ADOPTED, COUNTING);
+      case CUSTOM_WRITER ->
+          start(
+              Instance.manager(
+                  factory -> RedisCacheManager.builder(new TemplateWriter(factory)).build()),
+              COUNTING);
+      case COORDINATED ->
+          start(
+              Instance.manager(
+                  factory -> new HomeMade.Manager(name -> new HomeMade.InHash(name, factory))),
+              "paddock.defaults.coordinate=true",
+              COUNTING);
+      case OWN -> start(COUNTING);
+    };
+  }
+
+  private static PaddockEndpoint endpoint(Instance of) {
+    return new PaddockEndpoint(
+        of.context.getBeanFactory(), of.context.getBean(HotKeys.class), List::of);
+  }
+
+  @SuppressWarnings("unchecked") // as JSON is
+  private static Map<String, Object> books(Instance of, String part) {
+    return (Map<String, Object>) endpoint(of).one("books").get(part);
+  }
+
+  private static long sum(String figure, Instance... fleet) {
+    return Stream.of(fleet)
+        .mapToLong(each -> ((Number) books(each, "report").get(figure)).longValue())
+        .sum();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void herdOfSixAndAHit_areSevenCalls_oneLoad_andFiveAvoided(Kind kind) {
+    Instance here = start(kind);
+    Instance there = start(kind);
+
+    Instance.assertHerdLoadsOnce(Library.Shape.PLAIN, here, there);
+
+    assertThat(List.of("calls", "loads", "loadsAvoided", "loadsAvoidable", "refreshes"))
+        .map(figure -> sum(figure, here, there))
+        .containsExactly(7L, 1L, 5L, 0L, 0L);
+    assertThat(sum("waits", here, there) - sum("waitsInVain", here, there)).isEqualTo(5);
+    assertThat(books(here, "report")).containsEntry("hitRatio", 0.25);
+    assertThat(books(there, "report")).containsEntry("hitRatio", 0.0).doesNotContainKey("advice");
+  }
+
+  @Test
+  void waitsForVetoedResults_gaveNothing_andLeadToOff() {
+    Instance app = start(ADOPTED, COUNTING);
+    HeldQuery query = new HeldQuery(() -> "draft");
+
+    var calls = Instance.herd(12, library -> library.unless("1", query), app);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+
+    eventually(() -> sum("loads", app) == 12);
+    assertThat(books(app, "report"))
+        .containsEntry("loadsAvoided", 0L)
+        .containsEntry("waitsInVain", 11L);
+    assertThat(books(app, "report").get("advice"))
+        .asString()
+        .contains("paddock.caches.books.protection=off");
+  }
+
+  @Test
+  void cacheAside_hasTheSameFigures() {
+    Instance app = start(ADOPTED, COUNTING);
+    CacheAside<String, String> aside =
+        app.context
+            .getBean(CacheAsideFactory.class)
+            .create("books", app.context.getBean(StringRedisTemplate.class));
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = Instance.herd(6, library -> aside.get("book:1", query::get), app);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+    aside.get("book:1", query::get);
+
+    assertThat(List.of("calls", "loads", "loadsAvoided", "waits", "waitsInVain"))
+        .map(figure -> sum(figure, app))
+        .containsExactly(7L, 1L, 5L, 5L, 0L);
+  }
+
+  @Test
+  void waitsThatASwitchEnds_endImmediately_andAreNotInVain() {
+    Instance app = start(ADOPTED, COUNTING);
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = Instance.herd(12, library -> library.find("1", query), app);
+    // Until the load begins, its lease could go to a waiter, whose wait was then in vain.
+    query.awaitRuns(1);
+
+    app.context.getBean(PaddockSwitch.class).setAll(ProtectionMode.OFF);
+
+    eventually(() -> sum("waits", app) == 11);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+    assertThat(books(app, "report")).containsEntry("waitsInVain", 0L);
+  }
+
+  @Test
+  void callsThatLoadInAnOutage_areMisses() {
+    Instance app =
+        start(
+            context -> context.register(LenientErrors.class),
+            ADOPTED,
+            COUNTING,
+            "spring.data.redis.client-type=jedis");
+    app.library.find("1", () -> "Tides");
+    app.library.find("1", () -> "Tides");
+    redis.kill();
+
+    app.library.find("1", () -> "Tides");
+    app.library.find("2", () -> "Tides");
+
+    eventually(() -> sum("loads", app) == 3);
+    assertThat(books(app, "report")).containsEntry("calls", 4L).containsEntry("hitRatio", 0.25);
+  }
+
+  @Test
+  void scopedManager_isNotCalledLocal(CapturedOutput log) {
+    Instance app = start(context -> context.register(ScopedManager.class), COUNTING);
+
+    Instance.assertHerdLoadsOnce(Library.Shape.PLAIN, app);
+    assertThat(log.getAll()).doesNotContain("in this process only");
+  }
+
+  /** Like a bean with Spring Cloud's refresh scope, it is a proxy without a fixed target. */
+  static class ScopedManager {
+    @Bean
+    CacheManager cacheManager(RedisConnectionFactory factory) {
+      return ProxyFactory.getProxy(
+          CacheManager.class, new HotSwappableTargetSource(RedisCacheManager.create(factory)));
+    }
+  }
+
+  @Test
+  void earlyRefresh_isCounted_andItsSettingsAreShown() {
+    Instance app =
+        start(
+            ADOPTED,
+            COUNTING,
+            "paddock.caches.books.time-to-live=1m",
+            "paddock.caches.books.early-refresh-at=0.001");
+
+    eventually(() -> app.library.find("1", () -> "Tides") != null && sum("refreshes", app) > 0);
+
+    assertThat(books(app, "settings"))
+        .containsEntry("time-to-live", "PT1M")
+        .containsEntry("early-refresh-at", 0.001);
+    assertThat(sum("loads", app)).isGreaterThan(sum("refreshes", app));
+  }
+
+  @Test
+  void observedHerd_isLoggedWithItsAvoidableLoads_theApplicationsTtl_andAdvice(CapturedOutput log) {
+    Instance app =
+        start(
+            ADOPTED,
+            "spring.cache.redis.time-to-live=7m",
+            "paddock.defaults.protection=observe",
+            "paddock.report-interval=1s");
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls =
+        IntStream.range(0, 32)
+            .mapToObj(i -> Library.later(() -> app.library.find("1", query)))
+            .toList();
+    query.awaitRuns(32);
+
+    query.releaseOne();
+    eventually(() -> redis.console().command("EXISTS", "books::1").equals(1L));
+    query.release();
+    calls.forEach(CompletableFuture::join);
+
+    eventually(
+        () ->
+            log.getOut()
+                .contains("# 31 of 32 loads were avoidable\npaddock.caches.books.protection=on"));
+    assertThat(log.getOut())
+        .containsPattern("cache +protection +calls +hitRatio +loads +loadsAvoided +loadsAvoidable")
+        .containsPattern("books +observe +32 +0.0 +32 +0 +31 +0 +0 +PT0S +0 +32 +PT\\S+ +PT7M");
+
+    app.context.getBean(PaddockSwitch.class).setAll(ProtectionMode.ON);
+    assertThat(books(app, "report")).containsEntry("peakLoads", 32).doesNotContainKey("advice");
+  }
+
+  @Test
+  void advisedLoadLimit_appliesOncePasted() {
+    Instance app = start(ADOPTED, COUNTING);
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls =
+        IntStream.range(0, 32)
+            .mapToObj(i -> Library.later(() -> app.library.find("" + i, query)))
+            .toList();
+    query.awaitRuns(32);
+    query.release();
+    calls.forEach(CompletableFuture::join);
+    String pasted = (String) ((Map<?, ?>) books(app, "report").get("advice")).get("property");
+
+    Instance limited =
+        start(Stream.concat(Stream.of(ADOPTED, COUNTING), pasted.lines()).toArray(String[]::new));
+    limited.library.find("new", () -> "Tides");
+
+    assertThat(books(limited, "settings")).containsEntry("load-limit", "loads-books");
+    assertThat(endpoint(limited).all().get("loadLimits")).asString().contains("permits=16");
+  }
+
+  @Test
+  void intervalWithoutAUnit_failsStartup() {
+    assertThatThrownBy(() -> start(ADOPTED, "paddock.report-interval=60"))
+        .hasMessageContaining("paddock.report-interval")
+        .hasMessageContaining("give a unit");
+  }
+
+  @Test
+  void endpoint_switchesDeclaredCaches_andRejectsTypos() {
+    Instance app = start(ADOPTED, COUNTING, "paddock.allow-endpoint-switch=true");
+    PaddockSwitch modes = app.context.getBean(PaddockSwitch.class);
+    PaddockEndpoint endpoint = endpoint(app);
+
+    assertThat(endpoint.switchOne("books", "observe").getStatus()).isEqualTo(204);
+    assertThat(endpoint.switchOne("boks", "off").getStatus()).isEqualTo(404);
+    assertThatThrownBy(() -> endpoint.switchAll("false"))
+        .isInstanceOf(InvalidEndpointRequestException.class);
+    app.library.find("1", () -> "Tides");
+    assertThat(endpoint.one("books")).containsEntry("protection", "observe");
+    assertThat(modes.get("lists")).isEqualTo(ProtectionMode.ON);
+
+    assertThat(endpoint.switchAll("OFF").getStatus()).isEqualTo(204);
+    assertThat(List.of("books", "lists")).map(modes::get).containsOnly(ProtectionMode.OFF);
+  }
+}
