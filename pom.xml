@@ -107,10 +107,18 @@
 
     <!-- Extra arguments of the test JVMs; a profile or a module adds to them. -->
     <test.jvm.args/>
-    <!-- Tests end before the optimizing compiler or a concurrent collector pays off. -->
-    <test.jit.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jit.args>
+    <!-- Tests end before the optimizing compiler or a concurrent collector pays off. The sizes keep class loading from
+         causing full collections or filling the code cache. -->
+    <test.jit.args>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m</test.jit.args>
+    <!-- The default order depends on the file system. -->
+    <surefire.runOrder>alphabetical</surefire.runOrder>
+    <failsafe.runOrder>alphabetical</failsafe.runOrder>
     <!-- JUnit tags of the slower tiers; see CONTRIBUTING.md. -->
     <excludedGroups>ci,full</excludedGroups>
+    <!-- What the ci tier runs. A module that the quick tier leaves out adds its untagged tests. -->
+    <ci.groups>ci</ci.groups>
+    <!-- build/test.sh checks the format first. -->
+    <format.phase>verify</format.phase>
     <javac.lint>-Xlint:all,-processing,-module,-requires-automatic,-requires-transitive-automatic,-exports,-serial</javac.lint>
   </properties>
 
@@ -550,6 +558,19 @@
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
+    <profile>
+      <id>ci-tier</id>
+      <activation>
+        <property>
+          <name>paddock.tier</name>
+          <value>ci</value>
+        </property>
+      </activation>
+      <properties>
+        <groups>${ci.groups}</groups>
+        <excludedGroups>full</excludedGroups>
+      </properties>
+    </profile>
     <!-- google-java-format 1.28.0 reads the compiler's inner classes of Java 17 and is refused by 25. -->
     <profile>
       <id>format-check</id>
@@ -566,7 +587,7 @@
                 <goals>
                   <goal>check</goal>
                 </goals>
-                <phase>verify</phase>
+                <phase>${format.phase}</phase>
               </execution>
             </executions>
           </plugin>

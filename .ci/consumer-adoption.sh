@@ -98,8 +98,7 @@ run_shop_on_cluster() {
 # downloads, so it runs in the background.
 start_gradle() {
   gradle_pid='' starter_build=starter-$1
-  builds=("adopt-$oldest_boot" "$starter_build")
-  [ "$all_versions" = false ] || builds+=("adopt-$newest_boot" "starter-$newest_boot")
+  builds=("adopt-$oldest_boot" "$starter_build" "adopt-$newest_boot" "starter-$newest_boot")
   [ -n "${PADDOCK_GRADLE:-}" ] || command -v gradle >/dev/null || return 0
   timeout 600 "${PADDOCK_GRADLE:-gradle}" --no-daemon --console=plain -p "$adoption" classPaths \
     -Dorg.gradle.jvmargs="${short_jvm[*]}" -Pstaging="file://$work/staging" -PpaddockVersion="$version" \
@@ -128,17 +127,11 @@ compare_gradle_builds() {
       grep -Ev 'adopt|micrometer|etcd' | sort) || fail "the starter brings other modules to Gradle than to Maven"
 }
 
-run_adoption() {
+compare_all_shops() {
   local boot
-  if [ "$all_versions" = true ]; then
-    for boot in "${boot_versions[@]}"; do
-      compare_shops "$boot" lettuce
-      compare_shops "$boot" jedis
-    done
-    run_shop_on_cluster
-  else
-    compare_shops "$oldest_boot" lettuce
-    compare_shops "$newest_boot" lettuce
-    compare_shops "$newest_boot" jedis
-  fi
+  for boot in "${boot_versions[@]}"; do
+    compare_shops "$boot" lettuce
+    compare_shops "$boot" jedis
+  done
+  run_shop_on_cluster
 }

@@ -14,14 +14,17 @@ home=$PWD
 # The build compiles against the oldest supported version.
 newest_lettuce=7.7.0.RELEASE
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
-late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tools/paddock-benchmarks,examples/trending-posts
+# Their POMs set ci.groups accordingly.
+late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
+late_modules+=,tools/paddock-benchmarks,examples/trending-posts
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
+smoke_modules=paddock-spring-boot,tests/paddock-engine-tests
 smoke_tests='dev.paddock.engine.*Test,dev.paddock.leases.*Test,dev.paddock.jackson*.*Test'
 smoke_its=PinnedThreadsIT,LettuceFillStoreIT,JedisFillStoreIT,HerdIT,SpringCacheIT
 
 refuse() {
   echo "paddock test: $*" >&2
-  echo "Usage: ./paddock test [--module NAME] [--ci | --full]" >&2
+  echo "Usage: ./paddock test [--module NAME] [--lint | --ci | --full] [--no-lint]" >&2
   exit 2
 }
 
@@ -38,6 +41,8 @@ choose_module() { # NAME, with or without its folder and "paddock-"
     esac
   done
   [ -n "$module" ] || refuse "--module takes one of: $(all_modules | sed 's:.*/::; s/^paddock-//' | xargs)"
+  # Most tests of the engine need the test kit, which depends on the core.
+  [ "$module" != paddock-core ] || module+=,tests/paddock-engine-tests
 }
 
 start_step() { # TITLE
@@ -80,12 +85,18 @@ tested_modules() {
   esac
 }
 
-# The linters run inside javac, and Maven would reuse classes that were compiled without them.
-force_compilation() {
-  local each
+# The later steps of a run reuse the classes that this compiles.
+run_lint() {
+  local each modules
+  modules=$(tested_modules | xargs | tr ' ' ,)
+  start_step "Format"
+  logged mvn -B -ntp -T 2 -pl "$modules" -Denforcer.skip -Dformat.phase=validate validate | show_progress
+  # The linters run inside javac, and Maven would reuse classes that were compiled without them.
   for each in $(tested_modules); do
     rm -rf -- "$each"/target/{classes,test-classes}
   done
+  verify "Compilation, lint and null checks" -Dspotless.check.skip -DskipTests -DskipITs \
+    -Dassembly.skipAssembly -Dspring-boot.aot.skip -Dspring-boot.repackage.skip
 }
 
 in_copy() { # COMMAND...: keeps its build output apart from the checkout's
@@ -136,43 +147,30 @@ check_boot_versions() {
 }
 
 run_quick() {
-  local options=(-Dpaddock.tier=quick)
+  local options=("${unchecked[@]}")
   record_tier ci "faults, several JVMs, installed programs or slow tests"
   record_tier full "version matrix and long runs"
-  if [ -z "$module" ] || [[ $module == *spring-boot-compat ]]; then
-    record_skip "integration tests on Spring Boot 3.5" "left to ./paddock test --ci"
-  fi
   if [ -z "$module" ]; then
-    record_skip "lint, null checks and the format check" "left to ./paddock test --ci"
+    record_skip "lint, null checks and the format check" "left to ./paddock test --lint"
     record_skip "${late_modules//,/, }" "left to ./paddock test --ci"
-    verify "Unit tests and embedded servers" "${options[@]}" "${unchecked[@]}" -pl "!${late_modules//,/,!}"
-  else
-    force_compilation
-    verify "Lint, unit tests and embedded servers" "${options[@]}"
+    options+=(-pl "!${late_modules//,/,!}")
   fi
+  verify "Unit tests and embedded servers" "${options[@]}"
 }
 
 run_ci() {
   record_tier full "version matrix and long runs"
-  force_compilation
-  verify "Lint, faults, several JVMs, installed programs and slow tests" \
-    -Dpaddock.tier=ci -Dgroups=ci -DexcludedGroups=full
-  if [ -z "$module" ]; then
-    module=$late_modules verify "Quick tests of the remaining modules" "${unchecked[@]}"
-  fi
+  verify "Faults, several JVMs, installed programs and slow tests" "${unchecked[@]}" -Dpaddock.tier=ci
   check_lab_page
-  if find_jdk25; then
-    verify "Smoke run on JDK 25" "${unchecked[@]}" -Dmaven.main.skip -Djvm="$jdk25/bin/java" \
+  if [ -z "$module" ] && find_jdk25; then
+    verify "Smoke run on JDK 25" "${unchecked[@]}" -pl "$smoke_modules" -am -Djvm="$jdk25/bin/java" \
       -Dtest="$smoke_tests" -Dsurefire.failIfNoSpecifiedTests=false \
       -Dit.test="$smoke_its" -Dfailsafe.failIfNoSpecifiedTests=false
-    JAVA_HOME=$jdk25 in_copy verify "Jars and Javadoc on JDK 25" "${unchecked[@]}" \
-      -Papi-docs -Dmaven.test.skip=true -DskipITs -Dassembly.skipAssembly
   fi
 }
 
 run_full() {
-  force_compilation
-  verify "Every test" -DexcludedGroups= -Dpaddock.clientVersions
+  verify "Every test" "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions
   check_lab_page
   check_boot_versions
   if [ "${module:-paddock-redis-lettuce}" = paddock-redis-lettuce ]; then
@@ -180,7 +178,7 @@ run_full() {
       -Dlettuce.version="$newest_lettuce" -Dchecks=off -DexcludedGroups=full
   fi
   if find_jdk25; then
-    JAVA_HOME=$jdk25 in_copy verify "Build and tests on JDK 25" -DexcludedGroups=any-jdk
+    JAVA_HOME=$jdk25 in_copy verify "Build, Javadoc and tests on JDK 25" -Papi-docs -DexcludedGroups=any-jdk
   fi
 }
 
@@ -191,11 +189,12 @@ finish() {
   exit "$status"
 }
 
-tier=quick module=
+tier=quick module='' lint=true
 while [ $# -gt 0 ]; do
   case $1 in
-    --ci | --full)
-      [ "$tier" = quick ] || refuse "choose one of --ci and --full"
+    --no-lint) lint=false ;;
+    --lint | --ci | --full)
+      [ "$tier" = quick ] || refuse "choose one of --lint, --ci and --full"
       tier=${1#--}
       ;;
     --module)
@@ -208,6 +207,8 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+[ "$tier" != lint ] || [ "$lint" = true ] || refuse "choose one of --lint and --no-lint"
+[ "$tier" != quick ] || [ -n "$module" ] || lint=false
 [ -z "${PADDOCK_JDK25:-}" ] || grep -qs '^JAVA_VERSION="25' "$PADDOCK_JDK25/release" ||
   refuse "PADDOCK_JDK25 is $PADDOCK_JDK25, which is not a JDK 25"
 
@@ -225,6 +226,7 @@ echo "Maven's full output goes to $log"
 start_summary "$scratch"
 trap finish EXIT
 trap 'exit 130' INT TERM
+[ "$lint" = false ] || run_lint
 case $tier in
   quick) run_quick ;;
   ci) run_ci ;;

@@ -12,6 +12,7 @@
   <description>A Spring Boot application whose Redis cache Paddock protects; not published.</description>
 
   <properties>
+    <ci.groups>!full</ci.groups>
     <!-- Spring Boot's versions count here, as in any application, also where ours are newer. -->
     <enforcer.skip>true</enforcer.skip>
     <caffeine.version>3.2.4</caffeine.version>

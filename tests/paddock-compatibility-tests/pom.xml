@@ -12,6 +12,7 @@
   <description>Checks names and stored data against the releases; not published.</description>
 
   <properties>
+    <ci.groups>!full</ci.groups>
     <!-- As in an application, dependencies do not all have their newest version. -->
     <enforcer.skip>true</enforcer.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

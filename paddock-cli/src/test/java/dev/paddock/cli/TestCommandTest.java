@@ -75,7 +75,8 @@ final class TestCommandTest {
     "--module, --module takes one of: bom core",
     "--module nothing, --module takes one of: bom core",
     "--module core --module redis, only once",
-    "--ci --full, choose one"
+    "--ci --full, choose one",
+    "--lint --no-lint, choose one"
   })
   void badArguments_areRefusedBeforeTheBuild(String args, String message) throws Exception {
     assertThat(run(2, args.split(" ", -1))).contains(message).doesNotContain("mvn", "hunter2");
@@ -142,55 +143,80 @@ final class TestCommandTest {
   }
 
   @Test
-  void quickTier_saysThatItLeavesTheOlderSpringBootToTheNext() throws Exception {
-    assertThat(run(0)).contains("Spring Boot 3.5: left to ./paddock test --ci");
-    assertThat(home.resolve("target/test-quick.log")).content().contains("-Dpaddock.tier=quick");
-  }
-
-  @Test
   void modulesThatTheQuickTierLeavesOut_areTestedByTheNext() throws Exception {
     assertThat(run(0))
-        .contains("paddock-benchmarks", "trending-posts: left to ./paddock test --ci");
-    assertThat(home.resolve("target/test-quick.log"))
-        .content()
-        .contains(
-            "-pl !tests/paddock-compatibility-tests,!tests/paddock-kotlin,",
-            "!tools/paddock-benchmarks,!examples/trending-posts ");
+        .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
+    String leftOut = mavenCalls("quick").get(0).replaceAll(".* -pl (\\S+) .*", "$1");
+    assertThat(leftOut.replace("!", "").split(",", -1))
+        .hasSize(5)
+        .allSatisfy(
+            module ->
+                assertThat(Path.of("..", module, "pom.xml"))
+                    .content()
+                    .contains("<ci.groups>!full<"));
 
+    maven(1, "");
+    run(1, "--ci", "--no-lint");
+    assertThat(mavenCalls("ci").get(0)).contains("-Dpaddock.tier=ci").doesNotContain("-pl");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lint, 0", "ci, 1", "full, 1"})
+  void lint_thatTheQuickTierLeavesOut_runsOnceOnEveryModule(String tier, int exitCode)
+      throws Exception {
+    Path core = write("paddock-core/target/classes/A.class", "");
+    Path late = write("tools/paddock-benchmarks/target/test-classes/A.class", "");
+    assertThat(run(0)).contains("lint, null checks and the format check: left to");
+    assertThat(mavenCalls("quick")).singleElement().asString().contains("-Dchecks=off");
+    assertThat(List.of(core, late)).allMatch(Files::exists);
+
+    // This ends a tier after its first tests.
     program("npm", "#!/bin/sh\nexit 1");
-    run(1, "--ci");
-
-    assertThat(mavenCalls("ci").get(1))
-        .contains(
-            "-pl tests/paddock-compatibility-tests,tests/paddock-kotlin,",
-            "tools/paddock-benchmarks,examples/trending-posts -am")
-        .doesNotContain("-Dgroups");
-    assertThat(home.resolve("tests/paddock-kotlin/target/selected")).exists();
-    assertThat(home.resolve("examples/trending-posts/target/selected")).exists();
+    run(exitCode, "--" + tier);
+    assertThat(mavenCalls(tier))
+        .filteredOn(call -> call.endsWith(" verify") && !call.contains("-Dchecks=off"))
+        .singleElement()
+        .asString()
+        .doesNotContain("-pl", "enforcer.skip");
+    assertThat(List.of(core, late)).noneMatch(Files::exists);
   }
 
   @Test
-  void lint_thatTheQuickTierLeavesOut_runsOnEveryModuleInTheNext() throws Exception {
-    assertThat(run(0)).contains("lint, null checks and the format check: left to");
-    assertThat(mavenCalls("quick")).singleElement().asString().contains("-Dchecks=off");
-
-    Path core = write("paddock-core/target/classes/A.class", "");
-    Path late = write("tools/paddock-benchmarks/target/test-classes/A.class", "");
+  void badFormat_failsBeforeAnythingIsCompiled() throws Exception {
     maven(1, "");
-    run(1, "--ci");
+    assertThat(run(1, "--ci")).contains("in the step \"Format\"");
+    assertThat(mavenCalls("ci"))
+        .singleElement()
+        .asString()
+        .endsWith(" validate")
+        .doesNotContain("spotless");
+  }
 
-    assertThat(mavenCalls("ci").get(0)).doesNotContain("-Dchecks", ".skip", "-pl");
-    assertThat(List.of(core, late)).noneMatch(Files::exists);
+  @Test
+  void noLint_keepsTheCompiledClasses() throws Exception {
+    Path linted = write("paddock-core/target/classes/A.class", "");
+    run(0, "--ci", "--module", "core", "--no-lint");
+    assertThat(mavenCalls("ci")).singleElement().asString().contains("-Dchecks=off");
+    assertThat(linted).exists();
   }
 
   @Test
   void oneModule_isLintedInTheQuickTier() throws Exception {
     Path unchecked = write("paddock-core/target/classes/A.class", "");
-
     run(0, "--module", "core");
-
-    assertThat(mavenCalls("quick").get(0)).doesNotContain("-Dchecks", ".skip");
+    assertThat(mavenCalls("quick").get(1)).doesNotContain("-Dchecks", "enforcer.skip");
     assertThat(unchecked).doesNotExist();
+  }
+
+  @Test
+  void core_isTestedWithTheEnginesTests() throws Exception {
+    run(0, "--module", "core");
+    assertThat(mavenCalls("quick"))
+        .last()
+        .asString()
+        .contains("-pl paddock-core,tests/paddock-engine-tests -am");
+    assertThat(home.resolve("paddock-core/target/selected")).exists();
+    assertThat(home.resolve("tests/paddock-engine-tests/target/selected")).exists();
   }
 
   private List<String> mavenCalls(String tier) throws IOException {
