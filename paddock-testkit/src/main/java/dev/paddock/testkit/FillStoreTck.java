@@ -57,8 +57,8 @@ import org.junit.jupiter.api.Test;
  * <p>Nothing here depends on the speed of the machine: what must still hold has minutes, what must
  * be over is waited for. After each test every key of Paddock's own must have a TTL.
  *
- * <p>The seed of the random parts is printed by a failure; the system property {@code
- * paddock.tck.seed} sets it.
+ * <p>Random inputs come from a fixed seed. The system property {@code paddock.tck.seed} sets
+ * another.
  *
  * @since 0.1.0
  */
@@ -80,8 +80,7 @@ public abstract class FillStoreTck {
   /** Where the deadline is in a lease record. */
   private static final int DEADLINE_AT = 61;
 
-  private static final long SEED =
-      Long.getLong("paddock.tck.seed", new SplittableRandom().nextLong());
+  private static final long SEED = Long.getLong("paddock.tck.seed", 1);
 
   private final Set<Long> epochs = new HashSet<>();
   private final SplittableRandom random = new SplittableRandom(SEED);

@@ -24,10 +24,10 @@ import dev.paddock.spi.LeaseRequest.Waiting;
 import dev.paddock.spi.LeaseStore;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -51,7 +51,7 @@ public abstract class LeaseStoreTck {
   private static final int ROUNDS = 20;
   private static final int CONTENDERS = 8;
 
-  private final SplittableRandom random = new SplittableRandom();
+  private final SplittableRandom random = new SplittableRandom(Long.getLong("paddock.tck.seed", 1));
   private final List<LeaseStore> opened = new ArrayList<>();
   private LeaseStoreHarness harness;
   private LeaseStore store;
@@ -78,7 +78,8 @@ public abstract class LeaseStoreTck {
   final void setUp() throws Exception {
     harness = newHarness();
     store = open();
-    name = "tck-" + Long.toHexString(random.nextLong());
+    // Names and owners are not seeded, because a store may outlive the test.
+    name = "tck-" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
     longMillis = Math.min(Duration.ofMinutes(10).toMillis(), store.leaseTimeMax().toMillis());
   }
 
@@ -97,9 +98,8 @@ public abstract class LeaseStoreTck {
     }
   }
 
-  private String newOwner() {
-    HexFormat hex = HexFormat.of();
-    return hex.toHexDigits(random.nextLong()) + hex.toHexDigits(random.nextLong());
+  private static String newOwner() {
+    return UUID.randomUUID().toString().replace("-", "");
   }
 
   private LeaseReply acquire(LeaseStore by, String lease, String owner, long millis) {

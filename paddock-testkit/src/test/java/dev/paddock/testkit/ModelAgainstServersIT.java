@@ -11,7 +11,6 @@ import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -23,8 +22,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Every script of Paddock does on the model what it does on each real server, and so does a store
  * that uses them: the same random sequences on both, see {@link ScriptSequence} and {@link
- * OperationSequence}. The seeds are fixed ones and a fresh one; {@code -Dpaddock.model.seed=N}
- * replays one, {@code -Dpaddock.model.sequences=N} takes more fresh ones.
+ * OperationSequence}. The seeds are fixed; {@code -Dpaddock.model.seed=N} replays one, {@code
+ * -Dpaddock.model.sequences=N} adds more.
  */
 @Tag("any-jdk")
 final class ModelAgainstServersIT {
@@ -138,10 +137,6 @@ final class ModelAgainstServersIT {
     if (only != null) {
       return new long[] {only};
     }
-    SplittableRandom random = new SplittableRandom();
-    int fresh = Integer.getInteger("paddock.model.sequences", 1);
-    return LongStream.concat(
-            LongStream.rangeClosed(1, FIXED), LongStream.generate(random::nextLong).limit(fresh))
-        .toArray();
+    return LongStream.rangeClosed(1, FIXED + Long.getLong("paddock.model.sequences", 1)).toArray();
   }
 }

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
  * Small worlds of servers and contenders under random faults, in virtual time: lost requests and
  * replies, delays with a heavy tail, repeated requests, partitions, and one server at a time that
  * is restarted with its data, without, or with older data, or flushed. {@code
- * -Dpaddock.redlock.seed=N} replays one world, {@code -Dpaddock.redlock.worlds=N} runs more.
+ * -Dpaddock.redlock.seed=N} replays one world, {@code -Dpaddock.redlock.worlds=N} runs more,
+ * starting at the seed {@code -Dpaddock.redlock.first=N}.
  */
 final class RedlockSimulationTest {
   private static final long SEED = Long.getLong("paddock.redlock.seed", -1);
@@ -48,8 +49,8 @@ final class RedlockSimulationTest {
 
   @Tag("full")
   @Test
-  void worlds_ofFreshSeeds_keepTheirPromisesAndHeal() {
-    runAll(new SplittableRandom().nextLong(1L << 40), WORLDS);
+  void worlds_ofMoreSeeds_keepTheirPromisesAndHeal() {
+    runAll(Long.getLong("paddock.redlock.first", 1 + FIXED), WORLDS);
   }
 
   private static void runAll(long first, int count) {

@@ -47,7 +47,7 @@ final class UsualCaseTest {
 
   private final VirtualEnvironment env = new VirtualEnvironment(7);
   private final byte[][] keys = ScriptCatalog.redlockKeys("name");
-  private SplittableRandom random = new SplittableRandom();
+  private SplittableRandom random = new SplittableRandom(0);
 
   @SafeVarargs
   private <T> T pick(T... from) {

@@ -34,8 +34,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(120)
 final class FlightStressTest {
-  private static final long SEED =
-      Long.getLong("paddock.stress.seed", new SplittableRandom().nextLong());
+  private static final long SEED = Long.getLong("paddock.stress.seed", 1);
   private static final int THREADS = 8;
   private static final int CALLS = 1500;
   private static final int KEYS = 3;

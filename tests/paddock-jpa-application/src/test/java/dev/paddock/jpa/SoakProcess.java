@@ -12,7 +12,7 @@ import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -30,7 +30,7 @@ final class SoakProcess {
   private final Process process;
   private final BufferedReader output;
 
-  SoakProcess(List<String> settings) throws IOException {
+  SoakProcess(long seed, List<String> settings) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -38,6 +38,7 @@ final class SoakProcess {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
                 "-Xmx256m",
+                "-Dseed=" + seed,
                 "-cp",
                 System.getProperty("java.class.path"),
                 SoakProcess.class.getName()));
@@ -85,6 +86,7 @@ final class SoakProcess {
       shops.add(new SoakShop(variant, List.of(settings)));
     }
     System.out.println(DONE);
+    SplittableRandom seeds = new SplittableRandom(Long.getLong("seed"));
     BufferedReader orders = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = orders.readLine(); line != null; line = orders.readLine()) {
       long origin = Long.parseLong(line);
@@ -92,7 +94,8 @@ final class SoakProcess {
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < THREADS * shops.size(); i++) {
         SoakShop shop = shops.get(i % shops.size());
-        threads.add(new Thread(() -> work(shop, origin, working)));
+        SplittableRandom random = seeds.split();
+        threads.add(new Thread(() -> work(shop, origin, random, working)));
       }
       threads.forEach(Thread::start);
       orders.readLine();
@@ -105,10 +108,11 @@ final class SoakProcess {
     Runtime.getRuntime().halt(0);
   }
 
-  private static void work(SoakShop shop, long origin, AtomicBoolean working) {
+  private static void work(
+      SoakShop shop, long origin, SplittableRandom random, AtomicBoolean working) {
     while (working.get()) {
       try {
-        shop.operate(keyAt(origin) + ThreadLocalRandom.current().nextInt(3));
+        shop.operate(keyAt(origin) + random.nextInt(3), random);
       } catch (RuntimeException outage) {
         // Spring's default error handler passes the failures of Redis on.
       }

@@ -6,7 +6,7 @@ package dev.paddock.jpa;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.springframework.boot.Banner;
@@ -79,14 +79,14 @@ final class SoakShop implements AutoCloseable {
 
     @Transactional
     @CachePut(cacheNames = "items", key = "#p1")
-    public String replace(String table, int id) {
+    public String replace(String table, int id, SplittableRandom random) {
       change(table, id);
-      if (ThreadLocalRandom.current().nextBoolean()) {
+      if (random.nextBoolean()) {
         TransactionSynchronizationManager.registerSynchronization(
             new TransactionSynchronization() {
               @Override
               public void afterCommit() {
-                dawdle();
+                dawdle(random);
               }
             });
       }
@@ -126,14 +126,14 @@ final class SoakShop implements AutoCloseable {
   }
 
   /** Stands for an application's own work. */
-  private static void dawdle() {
-    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(40)));
+  private static void dawdle(SplittableRandom random) {
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(40)));
   }
 
-  void operate(int id) {
-    switch (ThreadLocalRandom.current().nextInt(4)) {
+  void operate(int id, SplittableRandom random) {
+    switch (random.nextInt(4)) {
       case 0 -> items.change(table, id);
-      case 1 -> items.replace(table, id);
+      case 1 -> items.replace(table, id, random);
       case 2 -> items.find(table, id);
       default ->
           snapshot.executeWithoutResult(
@@ -141,7 +141,7 @@ final class SoakShop implements AutoCloseable {
                 context
                     .getBean(JdbcTemplate.class)
                     .queryForList("SELECT version FROM " + table + " WHERE id = 0");
-                dawdle();
+                dawdle(random);
                 items.find(table, id);
               });
     }

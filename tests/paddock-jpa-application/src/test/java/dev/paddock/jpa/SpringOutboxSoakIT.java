@@ -89,10 +89,11 @@ final class SpringOutboxSoakIT {
               "spring.datasource.url=" + url,
               "spring.data.redis.sentinel.master=" + SentinelGroup.NAME,
               "spring.data.redis.sentinel.nodes=" + redis.addresses());
-      processes.add(new SoakProcess(settings));
+      long seed = 1;
+      processes.add(new SoakProcess(seed, settings));
       long staleInControl = 0;
       for (Fault fault : Fault.values()) {
-        processes.add(new SoakProcess(settings));
+        processes.add(new SoakProcess(++seed, settings));
         processes.get(1).awaitDone();
         if (fault == Fault.KILL) {
           processes.get(0).awaitDone();
