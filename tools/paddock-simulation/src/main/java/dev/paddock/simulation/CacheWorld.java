@@ -521,6 +521,11 @@ final class CacheWorld extends World {
   }
 
   @Override
+  String inputs() {
+    return super.inputs() + draws.inputs();
+  }
+
+  @Override
   void start() {
     for (int i = 0; i < PROCESSES; i++) {
       processes[i] = new Member(i);

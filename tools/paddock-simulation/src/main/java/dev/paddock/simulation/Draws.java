@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 
 /** Decides which options a simulation run sets, and records the API methods that it uses. */
 final class Draws {
@@ -124,6 +125,12 @@ final class Draws {
 
   Set<String> used() {
     return used;
+  }
+
+  /** The options so far, and the next number if further options can depend on it. */
+  String inputs() {
+    boolean drawsMore = density > 0 || chances.containsKey("CallOptions.expectMiss");
+    return new TreeSet<>(used) + (drawsMore ? " " + random.nextLong() : "");
   }
 
   Duration millis(int from, int below) {

@@ -116,6 +116,11 @@ abstract class FleetWorld extends World {
   }
 
   @Override
+  String inputs() {
+    return super.inputs() + draws.inputs();
+  }
+
+  @Override
   void start() {
     for (int slot = 0; slot < processCount; slot++) {
       pods.add(new Pod(this, slot));

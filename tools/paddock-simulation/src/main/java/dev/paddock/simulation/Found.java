@@ -17,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  * @param violation what fell
  */
 record Found(Worlds world, long seed, @Nullable Set<Integer> keep, Violation violation) {
+  /** The row that makes it a regression case in {@code SimulationTest}. */
+  String testRow() {
+    return "\"%s, %s, %s, WHAT HAPPENS\",".formatted(world, seed, world.fingerprint(seed));
+  }
+
   /** The command that shows it again. */
   String command() {
     StringBuilder command =

@@ -318,6 +318,8 @@ public final class SimulateCommand implements Callable<Integer> {
       out().println(each.violation());
       out().println("  seed " + each.seed() + " of the world " + each.world().shown());
       out().println("  " + each.command());
+      out().println("  To keep it as a test, add this row to a table in SimulationTest:");
+      out().println("    " + each.testRow());
     }
   }
 

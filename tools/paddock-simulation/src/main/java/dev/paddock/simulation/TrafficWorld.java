@@ -88,6 +88,11 @@ final class TrafficWorld extends FleetWorld {
   }
 
   @Override
+  String inputs() {
+    return super.inputs() + shape + shape.arrival(random, "sample", 0, shape.drawKey(random));
+  }
+
+  @Override
   void start() {
     super.start();
     trace.add("world", shape::toString);

@@ -135,6 +135,13 @@ abstract class World {
     return (char) ('A' + process) + "" + ++made;
   }
 
+  /** Describes what the seed has decided before the run. It draws, so the world must not be run. */
+  String inputs() {
+    return plan.steps().stream().map(step -> step.atMicros() + " " + step).toList()
+        + " "
+        + random.nextLong();
+  }
+
   /** Runs it. */
   @Nullable Violation run() {
     start();

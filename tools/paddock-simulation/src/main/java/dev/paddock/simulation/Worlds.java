@@ -69,6 +69,11 @@ enum Worlds {
     };
   }
 
+  /** A digest of a seed's plan and options. It depends on the generator, but not on the engine. */
+  String fingerprint(long seed) {
+    return "%08x".formatted(make(seed, plan -> plan, false).inputs().hashCode());
+  }
+
   /** The names of all, for messages. */
   static List<String> names() {
     return Arrays.stream(values()).map(Worlds::shown).toList();

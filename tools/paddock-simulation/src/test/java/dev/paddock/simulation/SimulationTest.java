@@ -10,21 +10,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Worlds of fixed seeds, and of fresh ones for as long as {@code -Dpaddock.simulation.seconds}
- * says. A failure names the command that replays it.
- */
+/** Runs fixed seeds of every world. A failure names the command that replays it. */
 final class SimulationTest {
-  private static final long SECONDS = Long.getLong("paddock.simulation.seconds", 120);
   private static final int QUICK = 30;
   private static final int FIXED = 400;
+  private static final int LONG_RUN = 6_000;
 
   /** Runs with many keys take longer, so they get fewer seeds. */
   private static int cost(Worlds kind) {
@@ -67,71 +63,60 @@ final class SimulationTest {
   @Tag("full")
   @Tag("any-jdk")
   @Test
-  void worlds_ofFreshSeeds_keepTheInvariants() {
-    long first = new SplittableRandom().nextLong(1L << 40);
-    System.out.println("Simulation from seed " + first + " on, " + SECONDS + " s");
-    run(List.of(Worlds.values()), first, Long.MAX_VALUE / 2, SECONDS);
+  void worlds_ofALongRun_keepTheInvariants() {
+    Long seconds = Long.getLong("paddock.simulation.seconds");
+    run(
+        List.of(Worlds.values()),
+        1_000_000,
+        seconds == null ? LONG_RUN : Long.MAX_VALUE / 2,
+        seconds == null ? 100_000 : seconds);
   }
 
-  @Test
-  void outbox_clearWhoseGenerationTimesOut_stillProtectsItsOwnProcess() {
-    run(List.of(Worlds.OUTBOX), 995_577_111_550L, 1, 100_000);
-  }
-
-  @Test
-  void outbox_closeOfAProcessThatWaitsForTheDatabase_isSkipped() {
-    run(List.of(Worlds.OUTBOX), 390_407_368_843L, 1, 100_000);
-  }
-
-  @Test
-  void limit_subscriptionThatFailedDuringAPartition_isRetried() {
-    run(List.of(Worlds.LIMIT), 708_627_781_237L, 1, 100_000);
-  }
-
-  @Test
-  void limit_permitReservedWhileOthersAreHeldIdle_isNotExceeded() {
-    run(List.of(Worlds.LIMIT), 606_394_916_438L, 1, 100_000);
-  }
-
-  @Test
-  void claims_replayOfAPutWhoseRevocationFails_isRetried() {
-    run(List.of(Worlds.CLAIMS), 988_702_615_043L, 1, 100_000);
-  }
-
-  @Test
-  void traffic_waiterWithAConnectionUnderOverload_runsItsOwnLoad() {
-    run(List.of(Worlds.TRAFFIC), 306_731_371_814L, 1, 100_000);
-  }
-
-  @Test
-  void traffic_transactionThatStopsWaitingForACommit_isNoHedge() {
-    run(List.of(Worlds.TRAFFIC), 333_099_880_364L, 1, 100_000);
+  @ParameterizedTest(name = "{0}, seed {1}: {3}")
+  @CsvSource({
+    "OUTBOX, 995577111550, 32c7c56a, a clear whose generation times out protects its own process",
+    "OUTBOX, 390407368843, d4efeaa2, a process that waits for the database is not closed",
+    "LIMIT, 708627781237, fe4a81b3, a subscription that failed during a partition is retried",
+    "LIMIT, 606394916438, 2dcc73a5, a permit is reserved while others are held idle",
+    "CLAIMS, 988702615043, eef4edd5, the replay of a put whose revocation fails is retried",
+    "TRAFFIC, 306731371814, 1bf140f9, a waiter with a connection runs its own load under overload",
+    "TRAFFIC, 333099880364, de41fe38, a transaction that stops waiting for a commit is no hedge",
+  })
+  void world_ofARegressionCase_keepsTheInvariants(Worlds kind, long seed, String fingerprint) {
+    runUnchanged(kind, seed, fingerprint);
   }
 
   @Tag("full")
   @Tag("any-jdk")
-  @ParameterizedTest(name = "{0}, seed {1}: {2}")
+  @ParameterizedTest(name = "{0}, seed {1}: {3}")
   @CsvSource({
-    "TRAFFIC, 175145818199, an evicted load waits for its commit",
-    "TRAFFIC, 1073241830744, a load follows two interrupted ones",
-    "TRAFFIC, 722674064174, a newcomer has seen one lost load",
-    "TRAFFIC, 144224702208, the caller of a load without the lease leaves",
-    "TRAFFIC, 27420720239, another tenant signals between two failures",
-    "TRAFFIC, 207345705539, another tenant signals without loading",
-    "TRAFFIC, 363433296479, a load fails as it is hedged",
-    "TRAFFIC, 420575289524, an invalidated load commits between two failures",
-    "TRAFFIC, 1012501982219, a transaction stops waiting for commits under overload",
-    "TRAFFIC, 1067776223729, two commits are overdue under overload",
-    "TRAFFIC, 834393300839, a lease is granted as an evicted load ends",
-    "TRAFFIC, 107946275789, a signal from another process ends a bypass",
-    "REDLOCK, 646525956947, a hold is restored on a server that cannot vote",
-    "REDLOCK, 892218641237, one of two copies of a hold is lost",
-    "ADOPTED, 883178590927, the replay queue overflows",
-    "ADOPTED, 890442818482, a value is newer than an overflow",
-    "CHANGES, 260624264217, clocks drift apart while a snapshot ages",
-    "TAGS, 8012, the holder of a lease that a rollback restored ends its epoch",
+    "TRAFFIC, 175145818199, 5f9c6f9c, an evicted load waits for its commit",
+    "TRAFFIC, 1073241830744, 8f655ee7, a load follows two interrupted ones",
+    "TRAFFIC, 722674064174, 01d8fe2c, a newcomer has seen one lost load",
+    "TRAFFIC, 144224702208, f20b0716, the caller of a load without the lease leaves",
+    "TRAFFIC, 27420720239, e2359c5e, another tenant signals between two failures",
+    "TRAFFIC, 207345705539, 27137186, another tenant signals without loading",
+    "TRAFFIC, 363433296479, 80a4a4b3, a load fails as it is hedged",
+    "TRAFFIC, 420575289524, 2db7a981, an invalidated load commits between two failures",
+    "TRAFFIC, 1012501982219, 8464b7cd, a transaction stops waiting for commits under overload",
+    "TRAFFIC, 1067776223729, e48e3520, two commits are overdue under overload",
+    "TRAFFIC, 834393300839, 9b3019c4, a lease is granted as an evicted load ends",
+    "TRAFFIC, 107946275789, e00eda35, a signal from another process ends a bypass",
+    "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
+    "REDLOCK, 892218641237, 874ae0ea, one of two copies of a hold is lost",
+    "ADOPTED, 883178590927, e859c574, the replay queue overflows",
+    "ADOPTED, 890442818482, 6edae472, a value is newer than an overflow",
+    "CHANGES, 260624264217, a61fde57, clocks drift apart while a snapshot ages",
+    "TAGS, 8012, 093bb698, the holder of a lease that a rollback restored ends its epoch",
   })
-  void world_withARareSituation_keepsTheInvariants(Worlds kind, long seed) {
+  void world_withARareSituation_keepsTheInvariants(Worlds kind, long seed, String fingerprint) {
+    runUnchanged(kind, seed, fingerprint);
+  }
+
+  private static void runUnchanged(Worlds kind, long seed, String fingerprint) {
+    assertThat(kind.fingerprint(seed))
+        .as("the seed now draws another run: see docs/internals/verification.md#regression-cases")
+        .isEqualTo(fingerprint);
     run(List.of(kind), seed, 1, 100_000);
   }
 
