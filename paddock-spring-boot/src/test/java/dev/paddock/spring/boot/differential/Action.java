@@ -53,10 +53,9 @@ record Action(Kind kind, int instance, int tenant, String cache, String key) {
 
   @Override
   public String toString() {
-    String target = kind == Kind.CLEAR || kind == Kind.COMMIT ? cache : redisKey();
     return kind.name().toLowerCase(Locale.ROOT)
         + " "
-        + target
+        + redisKey()
         + (tenant == Tenants.NONE ? "" : " of tenant " + tenant)
         + " on instance "
         + instance;

@@ -13,7 +13,6 @@ import dev.paddock.spring.boot.differential.Setup.Feature;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -39,7 +38,12 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 
 /** Turns a drawn application into Spring properties and beans. */
 record Beans(
-    History history, Deployment redis, Database database, Executor workers, Duration timeout) {
+    Schedule schedule,
+    History history,
+    Deployment redis,
+    Database database,
+    Executor workers,
+    Duration timeout) {
 
   @EnableCaching
   @EnableTransactionManagement
@@ -115,8 +119,10 @@ record Beans(
             "paddock.connect-timeout=" + Waits.LIMIT,
             "paddock.defaults.max-load-time=" + Waits.LIMIT.multipliedBy(5))
         .and(
-            IntStream.range(0, application.refreshes() ? Schedule.scenes(application) : 0)
-                .mapToObj(scene -> "paddock.caches.cache" + scene)
+            schedule
+                .caches()
+                .filter(cache -> application.refreshes())
+                .map(cache -> "paddock.caches." + cache)
                 .flatMap(
                     cache ->
                         Stream.of(cache + ".time-to-live=1h", cache + ".early-refresh-at=1e-9")))

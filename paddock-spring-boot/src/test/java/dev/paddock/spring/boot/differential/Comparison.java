@@ -4,34 +4,35 @@
  */
 package dev.paddock.spring.boot.differential;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The two runs of one seed, and their verdict. */
+/** The two runs of one scenario, and their verdict. */
 final class Comparison {
   private static final Duration TIMEOUT = Duration.ofMillis(300);
   private static final Duration CONFIRMING_TIMEOUT = Duration.ofSeconds(2);
 
-  final Application application;
-  final Schedule schedule;
-  private final long seed;
+  private final Application application;
+  private final Schedule schedule;
+  private final Path file;
   private final History control;
   private final History adopted;
   private final @Nullable BoundedWait bound;
 
-  /** With a bound, the held loads hang once, which takes seconds. */
-  Comparison(long seed, Setup setup, boolean refreshes, @Nullable BoundedWait bound) {
-    this.bound = bound;
-    SplittableRandom random = new SplittableRandom(seed);
-    this.seed = seed;
-    this.application = Application.draw(random.split(), setup, refreshes);
-    this.schedule = Schedule.draw(random.split(), application);
+  Comparison(Path file) throws IOException {
+    Scenario scenario = Scenario.parse(Files.readString(file));
+    this.file = file;
+    this.bound = scenario.hangs() ? new BoundedWait() : null;
+    this.application = scenario.application();
+    this.schedule = scenario.schedule();
     this.control = new History(application, false);
     this.adopted = new History(application, true);
   }
@@ -52,6 +53,10 @@ final class Comparison {
   /** Whether a call loaded a value that was cached. */
   boolean refreshed() {
     return adopted.calls.stream().anyMatch(call -> call.refreshed);
+  }
+
+  boolean waitedForAHungLoad() {
+    return bound != null && bound.wasChecked();
   }
 
   private List<String> violations() {
@@ -85,11 +90,10 @@ final class Comparison {
 
   private String report(List<String> violations) {
     return """
-        Seed %d:
+        paddock-spring-boot/%s:
           %s
-        Replay: mvn -pl paddock-spring-boot -am test -Dtest='SchedulesIT#*fresh*' \
-        -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false -Dpaddock.schedule.seed=%d \
-        -Dpaddock.schedule.setup=%s
+        Replay: mvn -pl paddock-spring-boot -am test -Dtest='SchedulesIT#*saved*' \
+        -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false -Dpaddock.schedule.file=%s
         %s
         Schedule:
         %s
@@ -99,13 +103,6 @@ final class Comparison {
         %s
         """
         .formatted(
-            seed,
-            String.join("\n  ", violations),
-            seed,
-            application.setup(),
-            application,
-            schedule,
-            adopted,
-            control);
+            file, String.join("\n  ", violations), file, application, schedule, adopted, control);
   }
 }

@@ -72,7 +72,7 @@ final class Runner {
 
   private void play(Schedule schedule) {
     try {
-      Beans beans = new Beans(history, redis, database, workers, timeout);
+      Beans beans = new Beans(schedule, history, redis, database, workers, timeout);
       for (int instance = 0; instance < history.application.instances(); instance++) {
         nodes.add(new Node(beans, instance));
       }

@@ -9,11 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The steps of a run: several scenes, each on a cache of its own. */
 record Schedule(List<Step> steps) {
   /** A scene costs far less than starting the application, and transactions have many forms. */
-  static int scenes(Application application) {
+  private static int scenes(Application application) {
     if (!application.healthy()) {
       return application.faults().size() + 2;
     }
@@ -37,6 +38,11 @@ record Schedule(List<Step> steps) {
       }
     }
     return new Schedule(List.copyOf(steps));
+  }
+
+  Stream<String> caches() {
+    return steps.stream()
+        .flatMap(step -> step instanceof Step.Audit audit ? Stream.of(audit.cache()) : Stream.of());
   }
 
   @Override

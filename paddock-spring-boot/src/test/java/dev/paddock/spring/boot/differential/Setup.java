@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * How an application differs from one with annotations, Spring's cache writer and one Redis
- * database. It is chosen apart from the rest, so a new feature leaves the fixed seeds as they are.
+ * database.
  */
 record Setup(List<Feature> features) {
   static final Setup PLAIN = new Setup(List.of());

@@ -5,9 +5,9 @@
 /**
  * Runs random schedules with and without Paddock, and judges what the application saw.
  *
- * <p>A seed gives an {@code Application} and a {@code Schedule}. The {@code Runner} plays the
- * schedule and records a {@code History}, which each {@code Invariant} checks. The tests use only
- * properties, Spring's API and Redis.
+ * <p>A {@code Scenario}, drawn from a seed or read from a file, has an {@code Application} and a
+ * {@code Schedule}. The {@code Runner} plays the schedule and records a {@code History}, which each
+ * {@code Invariant} checks. The tests use only properties, Spring's API and Redis.
  */
 @NullMarked
 package dev.paddock.spring.boot.differential;
