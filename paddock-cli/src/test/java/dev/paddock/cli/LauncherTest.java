@@ -135,6 +135,48 @@ final class LauncherTest {
     assertThat(run("C", "test", "--help")).contains("Usage: ./paddock COMMAND");
   }
 
+  private void installExplore(String maven) throws IOException {
+    Files.createDirectories(home.resolve("build"));
+    Files.copy(Path.of("../build/explore.sh"), home.resolve("build/explore.sh"));
+    program("mvn", "#!/bin/bash\n[[ $* != *package ]] || exit 0\n" + maven);
+  }
+
+  @Test
+  void explore_withoutTime_runsEachBatchOnceOnNewSeeds() throws Exception {
+    installExplore("tr ,= '\\n\\n' <<<\"${!#}\" | sed 's/#.*//; s/^/Tests run: 1 -- in a./'");
+
+    String said = run("C", "explore", "--minutes", "0");
+
+    assertThat(said).containsPattern("seed (\\d+)\n(?s:.*)--first\n\\1\n").contains("in 4 batches");
+    assertThat(run("C", "explore", "--minutes=0"))
+        .doesNotContain(said.lines().findFirst().orElseThrow());
+  }
+
+  @Test
+  void explore_failingTest_stopsAndPrintsItsReplay() throws Exception {
+    installExplore("echo '[ERROR] Tests run: 1'; echo stale answer; exit 1");
+
+    assertThat(run(1, Map.of(), "explore", "--minutes=0"))
+        .containsPattern("(?s)schedules, seed (\\d+).*Replay: mvn .*schedule.first=\\1 ")
+        .contains("stale answer", "src/test/schedules/full")
+        .doesNotContain("== stores");
+  }
+
+  @Test
+  void explore_nameThatMatchesNoTest_fails() throws Exception {
+    installExplore("echo BUILD SUCCESS");
+
+    assertThat(run(1, Map.of(), "explore", "--minutes=0")).contains("ran no tests");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--minutes", "--minutes=-1", "--minutes=1.5", "--minutes=100000", "5"})
+  void explore_badArgument_isRefused(String argument) throws Exception {
+    installExplore("exit 1");
+
+    assertThat(run(2, Map.of(), "explore", argument)).contains("Usage: ./paddock explore");
+  }
+
   @Test
   void password_inPlaceOfTheCommand_isNotRepeated() throws Exception {
     assertThat(run(2, Map.of(), "--redis=redis://:hunter2@h", "doctor"))

@@ -50,6 +50,8 @@ public final class CompletionCommand implements Callable<Integer> {
           options(
               List.of("--help", "--compare"),
               List.of("--port", "--instances", "--votes", "--rate", "--seconds", "--pictures")),
+          "explore",
+          options(List.of("--help"), List.of("--minutes")),
           "simulate",
           options(
               List.of("--help", "--version", "--mutations", "--json"),

@@ -1,0 +1,30 @@
+name: Explore
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  explore:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: ./paddock explore --minutes 60
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failure
+          path: |
+            target/explore.log
+            paddock-spring-boot/target/schedules
+            **/target/surefire-reports
