@@ -82,8 +82,9 @@ final class SimulationTest {
     "TRAFFIC, 306731371814, 1bf140f9, a waiter with a connection runs its own load under overload",
     "TRAFFIC, 333099880364, de41fe38, a transaction that stops waiting for a commit is no hedge",
   })
-  void world_ofARegressionCase_keepsTheInvariants(Worlds kind, long seed, String fingerprint) {
-    runUnchanged(kind, seed, fingerprint);
+  void world_ofARegressionCase_keepsTheInvariants(
+      Worlds kind, long seed, String fingerprint, String situation) {
+    runUnchanged(kind, seed, fingerprint, situation);
   }
 
   @Tag("full")
@@ -109,13 +110,16 @@ final class SimulationTest {
     "CHANGES, 260624264217, a61fde57, clocks drift apart while a snapshot ages",
     "TAGS, 8012, 093bb698, the holder of a lease that a rollback restored ends its epoch",
   })
-  void world_withARareSituation_keepsTheInvariants(Worlds kind, long seed, String fingerprint) {
-    runUnchanged(kind, seed, fingerprint);
+  void world_withARareSituation_keepsTheInvariants(
+      Worlds kind, long seed, String fingerprint, String situation) {
+    runUnchanged(kind, seed, fingerprint, situation);
   }
 
-  private static void runUnchanged(Worlds kind, long seed, String fingerprint) {
+  private static void runUnchanged(Worlds kind, long seed, String fingerprint, String situation) {
     assertThat(kind.fingerprint(seed))
-        .as("the seed now draws another run: see docs/internals/verification.md#regression-cases")
+        .as(
+            "the seed for '%s' now draws another run; see docs/internals/verification.md",
+            situation)
         .isEqualTo(fingerprint);
     run(List.of(kind), seed, 1, 100_000);
   }
