@@ -139,6 +139,11 @@ record Application(
     return setup.hasTenants() ? Tenants.ALL : List.of(Tenants.NONE);
   }
 
+  /** Otherwise calls may wait for Redis, or for the connections of held loads. */
+  boolean waitsOnlyForLoads() {
+    return healthy() && !(openInView && pool == 2);
+  }
+
   boolean healthy() {
     return faults.isEmpty();
   }

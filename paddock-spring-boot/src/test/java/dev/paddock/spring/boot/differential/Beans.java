@@ -7,7 +7,9 @@ package dev.paddock.spring.boot.differential;
 import static java.util.Objects.requireNonNull;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.paddock.CacheEvent;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;
+import dev.paddock.spring.boot.PaddockCustomizer;
 import dev.paddock.spring.boot.differential.Application.Transactions;
 import dev.paddock.spring.boot.differential.Setup.Feature;
 import java.time.Duration;
@@ -79,6 +81,11 @@ record Beans(
           ClientResourcesBuilderCustomizer.class,
           () -> resources -> resources.nettyCustomizer(redis.replies));
     }
+    if (history.application.setup().has(Feature.SWITCH)) {
+      context.registerBean(
+          PaddockCustomizer.class,
+          () -> builder -> builder.listener(event -> noteHedge(event, instance)));
+    }
     registerManager(context);
     context.register(
         AutoConfigurations.getClasses(
@@ -89,6 +96,24 @@ record Beans(
                 PaddockAutoConfiguration.class)));
     context.refresh();
     return context;
+  }
+
+  /** A hedged load would end, and so hide, a wait that has outlasted a switch. */
+  private void noteHedge(CacheEvent event, int instance) {
+    if (event instanceof CacheEvent.ExtraLoad load
+        && load.cause() == CacheEvent.ExtraLoad.Cause.HEDGED
+        && history.application.waitsOnlyForLoads()
+        && (!history.modes.isOn(instance)
+            || history.calls.stream().anyMatch(this::waitsUnprotected))) {
+      history.suspectHedges.add(load.cache());
+    }
+  }
+
+  private boolean waitsUnprotected(Call call) {
+    return call.start != Call.NEVER
+        && !call.ended()
+        && !call.loaded()
+        && !history.modes.isOn(call.action.instance());
   }
 
   private Duration clientTimeout() {
@@ -107,8 +132,6 @@ record Beans(
             "spring.data.redis.client-type=" + (application.jedis() ? "jedis" : "lettuce"),
             "spring.data.redis.timeout=" + clientTimeout(),
             "paddock.enabled=" + history.withPaddock,
-            // Otherwise a wait that outlasts a switch to off would soon end by itself.
-            "paddock.defaults.adaptive-waiting=" + !application.setup().has(Feature.SWITCH),
             "paddock.outbox.enabled=" + history.hasOutbox(),
             "paddock.outbox.name=catalog",
             "paddock.defaults.coordinate=" + application.setup().has(Feature.COORDINATED),

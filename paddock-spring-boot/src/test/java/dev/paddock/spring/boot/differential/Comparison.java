@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The two runs of one scenario, and their verdict. */
@@ -67,6 +68,7 @@ final class Comparison {
     Runner.run(schedule, adopted, TIMEOUT, bound);
     violations.addAll(Invariant.checkAll(adopted));
     violations.addAll(extraTimeouts());
+    violations.addAll(waitsUntilAHedge());
     if (bound != null) {
       bound.violation().ifPresent(violations::add);
     }
@@ -88,9 +90,24 @@ final class Comparison {
     return confirmed.values();
   }
 
+  /**
+   * A hedge can coincide with a call that is about to go on, but only a wait does so every time.
+   */
+  private List<String> waitsUntilAHedge() {
+    Set<String> suspects = new TreeSet<>(adopted.suspectHedges);
+    for (int run = 0; run < 2 && !suspects.isEmpty(); run++) {
+      History again = new History(application, true);
+      Runner.run(schedule, again, TIMEOUT, null);
+      suspects.retainAll(again.suspectHedges);
+    }
+    return suspects.stream()
+        .map(cache -> "wait without protection: a call of " + cache + " waited until a hedge")
+        .toList();
+  }
+
   private String report(List<String> violations) {
     return """
-        paddock-spring-boot/%s:
+        %s:
           %s
         Replay: mvn -pl paddock-spring-boot -am test -Dtest='SchedulesIT#*saved*' \
         -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false -Dpaddock.schedule.file=%s
@@ -103,6 +120,12 @@ final class Comparison {
         %s
         """
         .formatted(
-            file, String.join("\n  ", violations), file, application, schedule, adopted, control);
+            file.toAbsolutePath(),
+            String.join("\n  ", violations),
+            file,
+            application,
+            schedule,
+            adopted,
+            control);
   }
 }

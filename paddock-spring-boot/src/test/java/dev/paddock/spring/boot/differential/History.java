@@ -36,6 +36,9 @@ final class History {
   /** Descriptions of the threads, connections and waits that outlasted their grace period. */
   final List<String> leaks = new CopyOnWriteArrayList<>();
 
+  /** The caches that hedged a load while a call without protection seemed to be waiting. */
+  final List<String> suspectHedges = new CopyOnWriteArrayList<>();
+
   private final AtomicLong clock = new AtomicLong();
   private final List<String> events = new CopyOnWriteArrayList<>();
 

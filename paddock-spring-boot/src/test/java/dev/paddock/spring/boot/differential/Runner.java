@@ -150,9 +150,7 @@ final class Runner {
 
   /** An instance that is off or observing lets no call wait for a held load. */
   private void awaitUnprotectedCalls() {
-    Application application = history.application;
-    if (!application.healthy() || (application.openInView() && application.pool() == 2)) {
-      // Calls may wait for Redis, or for the connections of held loads.
+    if (!history.application.waitsOnlyForLoads()) {
       return;
     }
     for (Caller caller : callers.values()) {

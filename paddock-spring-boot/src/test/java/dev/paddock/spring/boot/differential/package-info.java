@@ -7,7 +7,7 @@
  *
  * <p>A {@code Scenario}, drawn from a seed or read from a file, has an {@code Application} and a
  * {@code Schedule}. The {@code Runner} plays the schedule and records a {@code History}, which each
- * {@code Invariant} checks. The tests use only properties, Spring's API and Redis.
+ * {@code Invariant} checks. The tests use only properties, events, Spring's API and Redis.
  */
 @NullMarked
 package dev.paddock.spring.boot.differential;
