@@ -17,11 +17,12 @@ refuse() {
 run_tests() { # ADVICE MODULE TESTS PROPERTY...
   local advice=$1 module=$2 tests=$3 each
   shift 3
-  local command=(mvn -B -ntp -pl "$module" -am test -Dchecks=off -DexcludedGroups=
-    -Dsurefire.failIfNoSpecifiedTests=false "$@")
-  if ! "${command[@]}" -Dtest="$tests" >"$log" 2>&1; then
+  # Failsafe runs them all, because the build unpacks Redis 6.2 after the unit tests.
+  local command=(mvn -B -ntp -pl "$module" -am verify -Dchecks=off -Dspotless.check.skip -DexcludedGroups=
+    -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false "$@")
+  if ! "${command[@]}" -Dit.test="$tests" >"$log" 2>&1; then
     grep -m 4 -A 5 '^\[ERROR]' "$log" || tail -n 20 "$log"
-    printf '\n%s\n' "Maven's full output is in $log." "Replay: ${command[*]} -Dtest='$tests'"
+    printf '\n%s\n' "Maven's full output is in $log." "Replay: ${command[*]} -Dit.test='$tests'"
     if grep -q '^\[ERROR] Tests run' "$log"; then echo "To keep it as a test, $advice."; fi
     exit 1
   fi

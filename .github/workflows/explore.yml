@@ -27,4 +27,4 @@ jobs:
           path: |
             target/explore.log
             paddock-spring-boot/target/schedules
-            **/target/surefire-reports
+            **/target/failsafe-reports
