@@ -215,15 +215,19 @@ final class StoreFaultTest {
 
   @Test
   void acquireThatLingeredPastItsDeadline_takesNoLease() {
-    Node a = fleet.node("a", Fleet::usual);
+    Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(30)));
     fleet.countFromHere();
+    // The reply is still on its way at the end, because the client would release a late grant.
     fleet.redis.setInterceptor(
         request ->
             request.runs("-- GET_OR_ACQUIRE:")
-                ? RequestFate.DELIVERED.delayed(Duration.ofSeconds(3), Duration.ZERO)
+                ? RequestFate.DELIVERED.delayed(Duration.ofSeconds(3), Duration.ofSeconds(10))
                 : RequestFate.DELIVERED);
     a.get("k");
-    fleet.advance(Duration.ofSeconds(5));
+    fleet.advance(Duration.ofMillis(2_990));
+    fleet.redis.resetCommandCounts();
+    fleet.advance(Duration.ofMillis(20));
+    assertThat(fleet.commands()).as("the request has arrived").isPositive();
     assertThat(fleet.redis.snapshot().keySet().toString()).doesNotContain("pdk:");
   }
 
