@@ -19,8 +19,10 @@ import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.internal.Transports;
+import io.lettuce.core.cluster.RedisClusterClient;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -40,39 +42,47 @@ final class ClusterRepliesTest {
 
   private final RealTimeEnvironment environment = RealTimeEnvironment.create();
   private final AtomicInteger evals = new AtomicInteger();
-  private final AtomicInteger askings = new AtomicInteger();
+  private final List<String> received = new CopyOnWriteArrayList<>();
   private final AtomicInteger topologies = new AtomicInteger();
   private volatile IntFunction<String> answers = n -> DONE;
   private volatile int port;
   private volatile List<String> lastEval = List.of();
+  private volatile int otherPort;
   private FakeServer server;
+  private FakeServer other;
   private ClusterTransport transport;
 
-  /** A cluster of one node. */
+  /** A cluster of two nodes. The other one has no slots, so only a redirect leads to it. */
   @BeforeEach
   void start() {
-    server =
-        new FakeServer(
-            request ->
-                switch (request.get(0)) {
-                  case "HELLO" -> FakeServer.hello("7.0.15");
-                  case "INFO" -> bulk("redis_version:7.0.15\r\nredis_mode:cluster\r\n");
-                  case "CLUSTER" -> cluster(request.get(1));
-                  case "ASKING" -> {
-                    askings.incrementAndGet();
-                    yield "+OK\r\n";
-                  }
-                  case "EVAL" -> {
-                    if (request.get(1).equals(ServerCheck.PROBE)) {
-                      yield bulk("OK");
-                    }
-                    lastEval = request;
-                    yield answers.apply(evals.getAndIncrement());
-                  }
-                  default -> "+OK\r\n";
-                });
+    server = node("owner");
+    other = node("other");
     port = server.port();
+    otherPort = other.port();
     transport = opened(Transports.OPTIONS);
+  }
+
+  private FakeServer node(String name) {
+    return new FakeServer(
+        request ->
+            switch (request.get(0)) {
+              case "HELLO" -> FakeServer.hello("7.0.15");
+              case "INFO" -> bulk("redis_version:7.0.15\r\nredis_mode:cluster\r\n");
+              case "CLUSTER" -> cluster(name, request.get(1));
+              case "ASKING" -> {
+                received.add(name + " ASKING");
+                yield "+OK\r\n";
+              }
+              case "EVAL" -> {
+                if (request.get(1).equals(ServerCheck.PROBE)) {
+                  yield bulk("OK");
+                }
+                received.add(name + " EVAL");
+                lastEval = request;
+                yield answers.apply(evals.getAndIncrement());
+              }
+              default -> "+OK\r\n";
+            });
   }
 
   @AfterEach
@@ -80,6 +90,7 @@ final class ClusterRepliesTest {
     transport.close();
     environment.close();
     server.close();
+    other.close();
   }
 
   private ClusterTransport opened(StoreOptions options) {
@@ -89,7 +100,7 @@ final class ClusterRepliesTest {
   }
 
   /**
-   * Says what the node answers.
+   * Says what the nodes answer.
    *
    * @param raw the raw reply to the first EVAL, the second, and so on
    */
@@ -103,15 +114,18 @@ final class ClusterRepliesTest {
     transport = opened(Transports.IMPATIENT);
   }
 
-  private String cluster(String subcommand) {
+  private String cluster(String name, String subcommand) {
     if (!subcommand.equalsIgnoreCase("NODES")) {
-      return bulk("c000000000000000000000000000000000000001");
+      return bulk(name);
     }
     topologies.incrementAndGet();
-    return bulk(
-        "c000000000000000000000000000000000000001 127.0.0.1:"
-            + port
-            + "@1 myself,master - 0 0 1 connected 0-16383\n");
+    String nodes =
+        """
+        owner 127.0.0.1:%d@1 master - 0 0 1 connected 0-16383
+        other 127.0.0.1:%d@1 master - 0 0 2 connected
+        """
+            .formatted(port, otherPort);
+    return bulk(nodes.replaceFirst(name + " \\S+ ", "$0myself,"));
   }
 
   private CompletableFuture<List<byte[]>> eval() {
@@ -167,27 +181,34 @@ final class ClusterRepliesTest {
   }
 
   @Test
-  void moved_withoutAHost_isTheNodeThatAnswered() throws Exception {
-    answering(n -> n == 0 ? "-MOVED 1 :" + port + "\r\n" : DONE);
+  void moved_withoutAHost_staysOnTheHostThatAnswered() throws Exception {
+    answering(n -> n == 0 ? "-MOVED 1 :" + otherPort + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
-    assertThat(evals).hasValue(2);
-    assertThat(askings).hasValue(0);
+    assertThat(received).containsExactly("owner EVAL", "other EVAL");
   }
 
   @Test
   void moved_isFollowed_andTheTopologyReadAnew() throws Exception {
-    answering(n -> n == 0 ? "-MOVED 1 127.0.0.1:" + port + "\r\n" : DONE);
-    int before = topologies.get();
-    assertThat(text(get(eval()).get(0))).isEqualTo("done");
-    until(() -> topologies.get() > before);
+    answering(n -> n == 0 ? "-MOVED 1 127.0.0.1:" + otherPort + "\r\n" : DONE);
+    // Paddock's own client would also read the topology periodically.
+    try (RedisClusterClient client = RedisClusterClient.create("redis://127.0.0.1:" + port)) {
+      transport.close();
+      transport =
+          ((ClusterStoreFactory) LettuceRedis.using(client))
+              .transport(environment, Transports.OPTIONS);
+      int before = topologies.get();
+      assertThat(text(get(eval()).get(0))).isEqualTo("done");
+      assertThat(received).containsExactly("owner EVAL", "other EVAL");
+      until(() -> topologies.get() > before);
+      transport.close();
+    }
   }
 
   @Test
   void ask_isFollowedBehindAsking() throws Exception {
-    answering(n -> n == 0 ? "-ASK 1 127.0.0.1:" + port + "\r\n" : DONE);
+    answering(n -> n == 0 ? "-ASK 1 127.0.0.1:" + otherPort + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
-    assertThat(evals).hasValue(2);
-    assertThat(askings).hasValue(1);
+    assertThat(received).containsExactly("owner EVAL", "other ASKING", "other EVAL");
   }
 
   @Test
@@ -195,12 +216,13 @@ final class ClusterRepliesTest {
     answering(
         n ->
             switch (n) {
-              case 0 -> "-ASK 1 127.0.0.1:" + port + "\r\n";
+              case 0 -> "-ASK 1 127.0.0.1:" + otherPort + "\r\n";
               case 1 -> "-TRYAGAIN Multiple keys request during rehashing of slot\r\n";
               default -> DONE;
             });
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
-    assertThat(askings).hasValue(2);
+    assertThat(received)
+        .containsExactly("owner EVAL", "other ASKING", "other EVAL", "other ASKING", "other EVAL");
     assertThat(lastEval.subList(2, lastEval.size())).containsExactly("1", "v{t}", "l{t}");
   }
 
