@@ -11,6 +11,8 @@ import dev.paddock.cli.tool.ExitCodes;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,6 +33,7 @@ final class ArgumentsTest {
   }
 
   @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux's locales and /proc/self/cmdline")
   void name_thatTheLocaleCantSay_isRefusedAndNotTakenForAnother() throws Exception {
     ProcessBuilder shell =
         new ProcessBuilder(

@@ -88,6 +88,11 @@ public enum ServerRelease {
     String os =
         System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("mac") ? "darwin" : "linux";
     String arch = System.getProperty("os.arch").equals("aarch64") ? "arm64" : "amd64";
+    if (os.equals("darwin")
+        && arch.equals("arm64")
+        && !Files.exists(Path.of("/opt/homebrew/opt/openssl@3/lib/libssl.3.dylib"))) {
+      return abort("redis-server 6.2 for Apple silicon needs OpenSSL: brew install openssl@3");
+    }
     try (var files =
         Files.newDirectoryStream(
             Path.of("target", "redis-6.2"), "redis-server-6.2*-" + os + "-" + arch)) {
