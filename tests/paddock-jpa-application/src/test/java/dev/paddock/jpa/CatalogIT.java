@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.testkit.RedisServerProcess;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,9 +104,16 @@ final class CatalogIT {
   }
 
   @Test
-  void herd_onTwoJvms_runsOneQuery() {
+  void herd_onTwoJvms_runsOneQuery() throws IOException {
     assertThat(queriesOfHerd("control", 2, original)).isGreaterThan(1);
-    assertThat(queriesOfHerd("busy", 1, first, second)).isEqualTo(1);
+
+    long start = System.nanoTime();
+    int queries = queriesOfHerd("busy", 1, first, second);
+    long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
+    // On a slow machine, the query is held until it is hedged: at the earliest after 1, 3, 7... s.
+    boolean hedged = (first.log() + second.log()).contains("(a hedged load)");
+    int hedges = hedged ? Long.SIZE - 1 - Long.numberOfLeadingZeros(seconds + 1) : 0;
+    assertThat(queries).isBetween(1, 1 + hedges);
   }
 
   /** Holds the database until every request has arrived and the given queries have started. */

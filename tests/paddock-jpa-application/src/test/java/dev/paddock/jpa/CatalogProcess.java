@@ -57,7 +57,6 @@ final class CatalogProcess implements AutoCloseable {
                 // A busy machine must not look like a Redis outage.
                 "--paddock.connect-timeout=1m",
                 "--paddock.command-timeout=1m",
-                "--paddock.defaults.adaptive-waiting=false",
                 "--spring.data.redis.host=127.0.0.1",
                 "--spring.data.redis.port=" + redisPort,
                 "--spring.datasource.url=" + databaseUrl,

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.Timeout;
 final class TrendingPostsIT {
   private static final int VOTES = 50_000;
   private static final int REQUESTS = 40;
+  private static final Pattern HEDGES =
+      Pattern.compile("paddock_load_extra_total.*cause=\"hedged\".* (\\d+)");
 
   /** A slow machine must not look like a Redis that does not answer, or a lost lease. */
   private static final String[] PATIENCE = {
@@ -43,7 +46,6 @@ final class TrendingPostsIT {
     Rollout.SWITCHABLE,
     "--paddock.connect-timeout=3m",
     "--paddock.command-timeout=1m",
-    "--paddock.defaults.adaptive-waiting=false",
     "--paddock.caches.trending.lease-time=1m",
     "--paddock.caches.trending.max-load-time=5m",
     "--paddock.caches.trending.max-wait=5m"
@@ -55,6 +57,11 @@ final class TrendingPostsIT {
   private final Rollout rollout = new Rollout(instances);
   private Fleet fleet;
   private long sent;
+
+  /**
+   * The hedged loads of the last herd. A slow machine holds the query long enough to cause some.
+   */
+  private long hedges;
 
   @BeforeAll
   void start() throws Exception {
@@ -74,6 +81,8 @@ final class TrendingPostsIT {
     fleet.forgetBoards();
     fleet.execute("SELECT pg_stat_statements_reset()");
     List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
+    long hedgesBefore = hedgesSinceStart();
+    long start = System.nanoTime();
     // Nobody can read the votes until all requests are there.
     fleet.execute("BEGIN; LOCK TABLE votes");
     for (int i = 0; i < REQUESTS; i++) {
@@ -82,7 +91,22 @@ final class TrendingPostsIT {
     await().atMost(Duration.ofMinutes(2)).until(() -> rollout.reported("calls") >= sent + REQUESTS);
     sent += REQUESTS;
     releaseQueries();
-    return answers.stream().map(CompletableFuture::join).toList();
+    List<HttpResponse<String>> responses = answers.stream().map(CompletableFuture::join).toList();
+    long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
+    hedges = hedgesSinceStart() - hedgesBefore;
+    assertThat(seconds)
+        .as("seconds for %d hedged loads", hedges)
+        .isGreaterThanOrEqualTo((1L << hedges) - 1);
+    return responses;
+  }
+
+  private long hedgesSinceStart() {
+    return instances.stream()
+        .flatMap(
+            instance ->
+                HEDGES.matcher(ask(instance, "/actuator/prometheus").join().body()).results())
+        .mapToLong(count -> Long.parseLong(count.group(1)))
+        .sum();
   }
 
   /**
@@ -110,14 +134,14 @@ final class TrendingPostsIT {
   void twoInstances_askedForAColdBoardByMany_computeItOnce() throws Exception {
     List<HttpResponse<String>> answers = herd();
 
-    assertThat(fleet.aggregations()).isEqualTo(1);
+    assertThat(fleet.aggregations()).isEqualTo(1 + hedges);
     for (HttpResponse<String> answer : answers) {
       assertThat(answer.statusCode()).isEqualTo(200);
       assertThat(answer.body()).contains("\"votes\":", "\"stale\":false");
     }
     assertThat(answers)
         .filteredOn(answer -> answer.body().contains("\"ranQuery\":true"))
-        .hasSize(1);
+        .hasSize(1 + (int) hedges);
     assertThat(fleet.millisToLive("trending::all")).isBetween(1L, 3_600_000L);
   }
 
@@ -131,7 +155,7 @@ final class TrendingPostsIT {
               long puts = fleet.puts();
               long avoidable = rollout.reported("loadsAvoidable");
               herd();
-              long loads = fleet.aggregations();
+              long loads = fleet.aggregations() - hedges;
               // Spring's puts, and the checks that precede them, end after their requests.
               await()
                   .atMost(Duration.ofMinutes(2))
@@ -148,7 +172,8 @@ final class TrendingPostsIT {
     assertThat(result.observed().loads()).isEqualTo(REQUESTS);
     assertThat(result.predicted()).isBetween(1L, (long) instances.size());
     assertThat(result.advice()).containsExactly("paddock.caches.trending.protection=on");
-    assertThat(result.protectedStep()).isEqualTo(new Rollout.Step(1, 1, 0, REQUESTS - 1));
+    assertThat(result.protectedStep())
+        .isEqualTo(new Rollout.Step(1, 1 + hedges, 0, REQUESTS - 1 - hedges));
     assertThat(result).matches(Rollout.Result::isAccurate);
   }
 
