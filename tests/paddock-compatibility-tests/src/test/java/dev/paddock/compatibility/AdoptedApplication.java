@@ -82,7 +82,12 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
   static SpringApplicationBuilder withoutCacheType(String redisUri) {
     return new SpringApplicationBuilder(Beans.class)
         .web(WebApplicationType.NONE)
-        .properties(sinceThirdRelease())
+        .properties(
+            sinceThirdRelease(
+                "paddock.caches.queued.load-limit=database",
+                "paddock.caches.queued.max-wait=1s",
+                "paddock.caches.refreshed.time-to-live=2m",
+                "paddock.caches.refreshed.early-refresh-at=0.01"))
         .properties(
             "spring.data.redis.url=" + redisUri,
             "spring.cache.redis.time-to-live=1h",
@@ -96,18 +101,21 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
             "paddock.caches.impatient.max-wait=1s");
   }
 
-  /** Tests hold loads for as long as they need. A release rejects a property that it lacks. */
-  private static String[] sinceThirdRelease() {
+  /**
+   * Turns hedging off for the caches in which tests keep a caller waiting on a held or recorded
+   * lease, to see what ends the wait. On a slow machine, a hedged load would end it first.
+   */
+  static SpringApplicationBuilder withPatientWaiters(SpringApplicationBuilder builder) {
+    return builder.properties(
+        sinceThirdRelease(
+            "paddock.caches.products.adaptive-waiting=false",
+            "paddock.caches.refreshed.adaptive-waiting=false"));
+  }
+
+  /** A release rejects a property that it lacks. */
+  private static String[] sinceThirdRelease(String... properties) {
     return ClassUtils.hasMethod(CacheBuilder.class, "adaptiveWaiting", boolean.class)
-        ? new String[] {
-          "paddock.defaults.adaptive-waiting=false",
-          "paddock.caches.hedged.adaptive-waiting=true",
-          "paddock.caches.queued.adaptive-waiting=true",
-          "paddock.caches.queued.load-limit=database",
-          "paddock.caches.queued.max-wait=1s",
-          "paddock.caches.refreshed.time-to-live=2m",
-          "paddock.caches.refreshed.early-refresh-at=0.01"
-        }
+        ? properties
         : new String[0];
   }
 
@@ -126,7 +134,7 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
   /** Starts the application with the actuator and an outbox, for their names. */
   static AdoptedApplication withAllFeatures(String redisUri, DataSource database) {
     return new AdoptedApplication(
-        withOutbox(on(redisUri), database).web(WebApplicationType.SERVLET));
+        withOutbox(withPatientWaiters(on(redisUri)), database).web(WebApplicationType.SERVLET));
   }
 
   private String call(String method, String key, Supplier<CompletableFuture<String>> source) {

@@ -96,7 +96,8 @@ enum Front {
   }
 
   SpringApplicationBuilder on(String redisUri) {
-    SpringApplicationBuilder builder = AdoptedApplication.on(redisUri);
+    SpringApplicationBuilder builder =
+        AdoptedApplication.withPatientWaiters(AdoptedApplication.on(redisUri));
     return switch (this) {
       case ADOPTED -> builder;
       case CUSTOM_WRITER -> builder.sources(CustomWriterBeans.class);

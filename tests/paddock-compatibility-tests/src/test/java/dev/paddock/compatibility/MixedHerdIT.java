@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ParameterizedClass(name = "{0}, {1}, {2} method, release goes first: {3}")
 @MethodSource("arguments")
 final class MixedHerdIT {
-  private static final MixedFleet FLEET = new MixedFleet("paddock.defaults.adaptive-waiting=true");
+  private static final MixedFleet FLEET =
+      new MixedFleet("paddock.caches.products.adaptive-waiting=true");
 
   private final String method;
   private final AdoptedOperations first;

@@ -99,8 +99,7 @@ public final class Recorder {
 
   private static void writeAdoptedData(Path directory) throws IOException {
     try (RedisServerProcess redis = RedisServerProcess.start();
-        AdoptedApplication application =
-            new AdoptedApplication(AdoptedApplication.on(redis.uri()))) {
+        AdoptedApplication application = Front.ADOPTED.start(redis.uri())) {
       application.get("blocking", "loaded", "old");
       application.get("blocking", "absent", null);
       for (String method : List.of("blocking", "withCoolDown")) {
