@@ -19,7 +19,6 @@ import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -270,11 +269,7 @@ final class DemoIT {
     // Whoever connects here waits for an answer that never comes.
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Process worker =
-          new ProcessBuilder(
-                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-jar",
-                  Path.of(System.getProperty("basedir", "."), "target", "paddock.jar").toString(),
-                  "worker")
+          DemoJar.command("worker")
               .redirectErrorStream(true)
               .redirectOutput(folder.resolve("out").toFile())
               .start();
@@ -324,7 +319,7 @@ final class DemoIT {
   }
 
   private void assertNothingButProgress() throws IOException {
-    assertThat(Files.readAllLines(folder.resolve("err"), UTF_8))
+    assertThat(DemoJar.errors(folder).lines())
         .isNotEmpty()
         .allMatch(
             line ->
@@ -338,9 +333,7 @@ final class DemoIT {
     await()
         .atMost(LIMIT)
         .until(
-            () ->
-                process.descendants().count() >= 3
-                    && Files.readString(folder.resolve("err"), UTF_8).contains("[1/17]"));
+            () -> process.descendants().count() >= 3 && DemoJar.errors(folder).contains("[1/17]"));
     List<ProcessHandle> descendants = process.descendants().toList();
     end.run();
     await()

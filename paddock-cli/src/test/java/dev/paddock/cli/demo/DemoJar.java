@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.cli.process.Json;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,9 +25,22 @@ final class DemoJar {
   /** No run takes longer, on whatever machine. */
   static final Duration LIMIT = Duration.ofMinutes(3);
 
+  private static final List<String> JAVA =
+      List.of(
+          Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-jar",
+          Path.of(System.getProperty("basedir", "."), "target", "paddock.jar").toString());
+
+  /** Unlike an argument, this variable also reaches the workers. */
+  private static final String JVM_OPTIONS = "JAVA_TOOL_OPTIONS";
+
+  private static final Map<String, String> SHARED_CLASSES = archiveClasses();
+
   private final Path folder;
   private final List<String> times;
-  private final Map<String, String> environment = new HashMap<>();
+  private final Map<String, String> environment = new HashMap<>(SHARED_CLASSES);
 
   /**
    * What came of a run.
@@ -56,17 +71,43 @@ final class DemoJar {
     return this;
   }
 
+  /** Prepares a command of the jar. */
+  static ProcessBuilder command(String name) {
+    List<String> words = new ArrayList<>(JAVA);
+    words.add(name);
+    return new ProcessBuilder(words);
+  }
+
+  /** Archives the jar's classes as the launcher does, because a small run mostly loads classes. */
+  private static Map<String, String> archiveClasses() {
+    ProcessBuilder builder =
+        command("rehearse").redirectErrorStream(true).redirectOutput(Redirect.DISCARD);
+    builder.environment().put(JVM_OPTIONS, "-XX:ArchiveClassesAtExit=target/demo.jsa");
+    try {
+      Process ended =
+          builder.start().onExit().orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS).join();
+      return ended.exitValue() == 0
+          ? Map.of(JVM_OPTIONS, "-XX:SharedArchiveFile=target/demo.jsa -Xlog:disable")
+          : Map.of();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns a run's standard error so far, without each JVM's notice of its options. */
+  static String errors(Path folder) throws IOException {
+    return Files.readString(folder.resolve("err"), UTF_8)
+        .replaceAll("Picked up " + JVM_OPTIONS + ".*\\R", "");
+  }
+
   Process start(String... options) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("-jar");
-    command.add(Path.of(System.getProperty("basedir", "."), "target", "paddock.jar").toString());
-    command.addAll(List.of("demo", "--processes=2", "--callers=5"));
+    ProcessBuilder builder = command("demo");
+    List<String> command = builder.command();
+    command.addAll(List.of("--processes=2", "--callers=5"));
     if (List.of(options).stream().noneMatch(option -> option.startsWith("--load-time"))) {
       command.addAll(times);
     }
     command.addAll(List.of(options));
-    ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().putAll(environment);
     return builder
         .redirectOutput(folder.resolve("out").toFile())
@@ -78,7 +119,7 @@ final class DemoJar {
     Process process = start(options);
     try {
       boolean ended = process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS);
-      String err = Files.readString(folder.resolve("err"), UTF_8);
+      String err = errors(folder);
       assertThat(ended).describedAs(err).isTrue();
       return new Run(process.exitValue(), Files.readString(folder.resolve("out"), UTF_8), err);
     } finally {

@@ -4,7 +4,6 @@
  */
 package dev.paddock.cli.demo;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
@@ -17,7 +16,6 @@ import dev.paddock.testkit.SentinelGroup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -192,8 +190,7 @@ final class DemoTopologiesIT {
       // A dot says that the first failover is over, and what was killed runs under another id.
       await()
           .atMost(DemoJar.LIMIT)
-          .until(
-              () -> Files.readString(folder.resolve("err"), UTF_8).contains("paddock-failover ."));
+          .until(() -> DemoJar.errors(folder).contains("paddock-failover ."));
       List<ProcessHandle> descendants = process.descendants().toList();
       process.destroyForcibly();
       await()
