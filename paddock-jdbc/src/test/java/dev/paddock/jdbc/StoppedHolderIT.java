@@ -92,6 +92,8 @@ final class StoppedHolderIT {
   private static Process start(String redis, String postgres) throws Exception {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
             "-cp",
             System.getProperty("java.class.path"),
             Holder.class.getName(),

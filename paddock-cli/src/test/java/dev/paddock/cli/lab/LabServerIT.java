@@ -176,6 +176,8 @@ final class LabServerIT {
     List<String> command =
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
             "-jar",
             Path.of(System.getProperty("basedir", "."), "target", "paddock.jar").toString(),
             "lab");
