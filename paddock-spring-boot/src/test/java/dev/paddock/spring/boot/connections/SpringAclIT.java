@@ -226,8 +226,8 @@ final class SpringAclIT {
       first.awaitIdle();
       assertThat(second.cache("books").get("a")).isNotNull();
       books.evict("a");
-      first.awaitIdle();
-      assertThat(second.library.find("a", () -> "evicted")).isEqualTo("evicted");
+      // A near cache learns of it later.
+      Instance.eventually(() -> second.library.find("a", () -> "evicted").equals("evicted"));
       books.putIfAbsent("b", "put");
       books.clear();
       Instance.eventually(() -> second.library.find("a", () -> "cleared").equals("cleared"));
