@@ -225,6 +225,8 @@ final class OutboxDeliveryIT {
             .filter(id -> healthy.test("prices::" + id))
             .collect(partitioningBy(id -> healthy.test("pdk:adopted:signal:prices::" + id)));
     List<String> ids = byOtherLease.get(true);
+    // Lettuce connects at the first read, to any node, and might pick the one that hangs.
+    cached("warm");
     prices.change(byOtherLease.get(false).get(0));
     awaitSettled();
 
