@@ -11,6 +11,8 @@
   <description>The paddock command: demo, lab, soak, and tools for operators.</description>
 
   <properties>
+    <!-- Many of these tests wait for other processes. -->
+    <forkCount>2</forkCount>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
