@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.runtime;
 
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.testkit.RedisServerProcess;

@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.settings;
 
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
