@@ -106,15 +106,19 @@ final class AdoptedGoldenFilesIT {
 
   @Test
   void permitOfTheRelease_countsTowardTheLimit() {
-    // A permit lasts a minute at most, so it is restored only now.
-    release.snapshot("permits.json").restore(redis.console());
-    application.startLoad("withLoadLimit", "second");
-    try {
-      assertThatThrownBy(() -> application.get("withLoadLimitAndShortWait", "third", "new"))
-          .cause()
-          .isInstanceOf(TooManyLoadsException.class);
-    } finally {
-      application.finishLoad("new");
+    // The shared application may still hold the permits of an earlier test.
+    try (RedisServerProcess own = RedisServerProcess.start();
+        AdoptedApplication joining = Front.ADOPTED.start(own.uri())) {
+      // A permit lasts a minute at most, so it is restored only now.
+      release.snapshot("permits.json").restore(own.console());
+      joining.startLoad("withLoadLimit", "second");
+      try {
+        assertThatThrownBy(() -> joining.get("withLoadLimitAndShortWait", "third", "new"))
+            .cause()
+            .isInstanceOf(TooManyLoadsException.class);
+      } finally {
+        joining.finishLoad("new");
+      }
     }
   }
 }
