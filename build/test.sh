@@ -87,7 +87,7 @@ tested_modules() {
 
 # The later steps of a run reuse the classes that this compiles.
 run_lint() {
-  local each modules
+  local each modules options=(-Dspotless.check.skip -DskipTests -DskipITs)
   modules=$(tested_modules | xargs | tr ' ' ,)
   start_step "Format"
   logged mvn -B -ntp -T 2 -pl "$modules" -Denforcer.skip -Dformat.phase=validate validate | show_progress
@@ -95,7 +95,9 @@ run_lint() {
   for each in $(tested_modules); do
     rm -rf -- "$each"/target/{classes,test-classes}
   done
-  verify "Compilation, lint and null checks" -Dspotless.check.skip -DskipTests -DskipITs \
+  # Kotlin has no linter here, and is compiled again in every run.
+  [ -n "$module" ] || options+=(-pl '!tests/paddock-kotlin')
+  verify "Compilation, lint and null checks" "${options[@]}" \
     -Dassembly.skipAssembly -Dspring-boot.aot.skip -Dspring-boot.repackage.skip
 }
 

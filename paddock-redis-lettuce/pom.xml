@@ -72,7 +72,9 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- These tests mostly wait for failovers, and half of the modules wait for them. -->
-          <forkCount>3</forkCount>
+          <forkCount>4</forkCount>
+          <!-- RedlockIT takes longest, so it has to start early. -->
+          <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>
       <plugin>

@@ -13,6 +13,8 @@
 
   <properties>
     <ci.groups>!full</ci.groups>
+    <!-- This module ends the build, so its tests get both cores. -->
+    <forkCount>2</forkCount>
     <!-- As in an application, dependencies do not all have their newest version. -->
     <enforcer.skip>true</enforcer.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -162,7 +162,7 @@ final class TestCommandTest {
 
   @ParameterizedTest
   @CsvSource({"lint, 0", "ci, 1", "full, 1"})
-  void lint_thatTheQuickTierLeavesOut_runsOnceOnEveryModule(String tier, int exitCode)
+  void lint_thatTheQuickTierLeavesOut_runsOnceOnAllJava(String tier, int exitCode)
       throws Exception {
     Path core = write("paddock-core/target/classes/A.class", "");
     Path late = write("tools/paddock-benchmarks/target/test-classes/A.class", "");
@@ -177,7 +177,8 @@ final class TestCommandTest {
         .filteredOn(call -> call.endsWith(" verify") && !call.contains("-Dchecks=off"))
         .singleElement()
         .asString()
-        .doesNotContain("-pl", "enforcer.skip");
+        .contains("-pl !tests/paddock-kotlin -")
+        .doesNotContain("enforcer.skip");
     assertThat(List.of(core, late)).noneMatch(Files::exists);
   }
 
