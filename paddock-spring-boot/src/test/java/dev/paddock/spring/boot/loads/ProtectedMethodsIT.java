@@ -206,6 +206,7 @@ final class ProtectedMethodsIT {
         .extracting(CompletableFuture::join)
         .containsOnlyOnce((String) null)
         .contains("Tides");
+    mode.first().awaitIdle();
     assertThat(mode.first().library.unless(id, () -> "uncached")).isEqualTo("Tides");
   }
 

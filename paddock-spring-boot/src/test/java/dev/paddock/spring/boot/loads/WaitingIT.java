@@ -212,6 +212,7 @@ final class WaitingIT {
     eventually(() -> isBypassed(instance));
 
     assertThat(instance.library.unless(id, () -> "final")).isEqualTo("final");
+    instance.awaitIdle();
     assertThat(instance.library.unless(id, () -> "uncached")).isEqualTo("final");
     instance.cache("books").evictIfPresent(id);
 
