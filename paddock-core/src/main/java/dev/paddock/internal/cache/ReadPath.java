@@ -143,7 +143,6 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     List<Call<K, V>> together = new ArrayList<>();
     for (Call<K, V> call : calls) {
       call.spare = null;
-      call.beforeFill = false;
       if (engine.isClosed()) {
         call.fail(closed(call));
       } else if (call.forced

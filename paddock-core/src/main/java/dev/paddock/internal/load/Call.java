@@ -73,9 +73,6 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
    */
   public @Nullable StoredEntry spare;
 
-  /** Was there when the fill was sent whose outcome says whether anything was invalidated since. */
-  public boolean beforeFill;
-
   /** The entry that has passed the tag check for this call. */
   public @Nullable StoredEntry barred;
 

@@ -57,6 +57,9 @@ final class FillLease {
   final long epoch;
   final long seq;
 
+  /** Whether it only permits a fill. Another load holds, renews and releases the lease. */
+  final boolean borrowed;
+
   private final ShortLock lock = new ShortLock();
   private final List<Runnable> onLost = new ArrayList<>();
   private State state = State.HELD;
@@ -79,6 +82,7 @@ final class FillLease {
       String owner,
       long epoch,
       long seq,
+      boolean borrowed,
       long sentNanos,
       long leaseMillis,
       long graceMillis,
@@ -91,6 +95,7 @@ final class FillLease {
     this.owner = owner;
     this.epoch = epoch;
     this.seq = seq;
+    this.borrowed = borrowed;
     this.leaseMillis = leaseMillis;
     this.graceMillis = graceMillis;
     this.firstRenewalNanos = firstRenewalNanos;

@@ -100,7 +100,7 @@ public final class FlightTable<K, V> {
     List<Call<K, V>> sharing = new ArrayList<>(calls.size());
     for (Call<K, V> call : calls) {
       if (waiting.arrives(call)) {
-        loadAlone(call, Flight.Mode.BESIDE);
+        loadAlone(call, FlightMode.BESIDE);
       } else {
         sharing.add(call);
       }
@@ -117,10 +117,8 @@ public final class FlightTable<K, V> {
     Map<StoreKey, Flight<K, V>> flights = calls.get(0).inProcess ? inProcess : joinable;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
-      Flight<K, V> flight = newFlight(key, Flight.Mode.SHARED, null);
-      if (missing) {
-        flight.knowMiss();
-      }
+      Flight<K, V> flight =
+          new Flight<>(ids.incrementAndGet(), this, key, FlightMode.SHARED, null, missing);
       running = flights.putIfAbsent(key, flight);
       if (running == null) {
         begin(flight, calls, null);
@@ -139,7 +137,7 @@ public final class FlightTable<K, V> {
     if (joinable.containsKey(call.storeKey)) {
       return false;
     }
-    Flight<K, V> flight = newFlight(call.storeKey, Flight.Mode.SHARED, early ? entry : null);
+    Flight<K, V> flight = newFlight(call.storeKey, FlightMode.SHARED, early ? entry : null);
     if (joinable.putIfAbsent(call.storeKey, flight) != null) {
       return false;
     }
@@ -156,7 +154,7 @@ public final class FlightTable<K, V> {
   /** Starts a claim's early refresh. A miss cannot join it, and waits through the store instead. */
   public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
     call.refreshing = true;
-    begin(newFlight(call.storeKey, Flight.Mode.REFRESH, due), List.of(call), null);
+    begin(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
   }
 
   /** Runs a background batch, which counts as one refresh; false if too many are queued. */
@@ -178,29 +176,29 @@ public final class FlightTable<K, V> {
 
   /** Lets a call load by itself, within the load limits. Nothing is shared or stored. */
   public void loadPrivately(Call<K, V> call) {
-    loadAlone(call, Flight.Mode.PRIVATE);
+    loadAlone(call, FlightMode.PRIVATE);
   }
 
   /** Lets a call that has waited in vain run its own load, which is stored like any other. */
   void loadBeside(Call<K, V> call) {
     if (!call.returnsAlone()) {
       call.forced = call.refresh;
-      loadAlone(call, Flight.Mode.BESIDE);
+      loadAlone(call, FlightMode.BESIDE);
     }
   }
 
   /** Starts one load for several calls. Nobody can join it, and nothing is stored. */
   void loadTogether(List<Call<K, V>> calls) {
-    begin(newFlight(calls.get(0).storeKey, Flight.Mode.PRIVATE, null), calls, null);
+    begin(newFlight(calls.get(0).storeKey, FlightMode.PRIVATE, null), calls, null);
   }
 
   /** Starts a flight for one caller that nobody can join. */
-  void loadAlone(Call<K, V> call, Flight.Mode mode) {
+  void loadAlone(Call<K, V> call, FlightMode mode) {
     begin(newFlight(call.storeKey, mode, null), List.of(call), null);
   }
 
-  private Flight<K, V> newFlight(StoreKey key, Flight.Mode mode, @Nullable StoredEntry early) {
-    return new Flight<>(ids.incrementAndGet(), this, key, mode, early);
+  private Flight<K, V> newFlight(StoreKey key, FlightMode mode, @Nullable StoredEntry early) {
+    return new Flight<>(ids.incrementAndGet(), this, key, mode, early, false);
   }
 
   private void begin(
@@ -282,7 +280,7 @@ public final class FlightTable<K, V> {
 
   /** Answers with another caller's value, or with a copy of it. */
   void share(Call<K, V> call, LoadedValue<V> loaded) {
-    share(call, loaded, () -> loadAlone(call, Flight.Mode.PRIVATE));
+    share(call, loaded, () -> loadAlone(call, FlightMode.PRIVATE));
   }
 
   void share(Call<K, V> call, LoadedValue<V> loaded, Runnable ifNotCopied) {
@@ -313,7 +311,7 @@ public final class FlightTable<K, V> {
     cache.local().changed(key);
     Flight<K, V> flight = joinable.get(key);
     if (flight != null && flight != except && joinable.remove(key, flight)) {
-      flight.detached();
+      flight.endIfQuiet();
     }
   }
 

@@ -62,7 +62,7 @@ public final class GrantedLoad<K, V> implements Grant {
     attempt.avoided = true;
   }
 
-  /** Fences the other loads of its key in this process. */
+  /** Keeps new callers from joining the other loads of its key in this process. */
   public void detachOthers() {
     attempt.flight.detachOthers();
     attempt.ignoreOneChange();
@@ -80,12 +80,12 @@ public final class GrantedLoad<K, V> implements Grant {
 
   @Override
   public boolean isStorable() {
-    return isCurrent() && (attempt.storable || attempt.storeFailed);
+    return isCurrent() && (attempt.storable || attempt.store.isOutage());
   }
 
   @Override
   public boolean isDegraded() {
-    return attempt.storeFailed;
+    return attempt.store.isOutage();
   }
 
   @Override
@@ -123,7 +123,9 @@ public final class GrantedLoad<K, V> implements Grant {
     if (outcome == FillOutcome.INVALIDATED || !attempt.isCurrent()) {
       return Fill.REFUSED;
     }
-    return attempt.storable ? Fill.FAILED : attempt.storeFailed ? Fill.UNPROTECTED : Fill.SKIPPED;
+    return attempt.storable
+        ? Fill.FAILED
+        : attempt.store.isOutage() ? Fill.UNPROTECTED : Fill.SKIPPED;
   }
 
   @Override
@@ -154,14 +156,14 @@ public final class GrantedLoad<K, V> implements Grant {
   @Override
   public CompletableFuture<?> unawaited() {
     CompletableFuture<Boolean> unawaited = new CompletableFuture<>();
-    attempt.flight.whenUnawaited(attempt, unawaited);
+    attempt.supervisor.whenUnawaited(attempt, unawaited);
     return unawaited;
   }
 
   @Override
   public void defer(Duration delay) {
     run.releasePermit();
-    attempt.flight.standAsideAfter(attempt, delay.toNanos());
+    attempt.supervisor.deferFill(attempt, delay.toNanos());
   }
 
   @SuppressWarnings("unchecked") // Only caches of plain objects share the results of claims.

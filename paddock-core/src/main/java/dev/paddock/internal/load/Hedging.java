@@ -182,7 +182,7 @@ final class Hedging<K, V> {
   private void watchCommit(Call<K, V> call, LoadNote awaited) {
     if (awaited.phase() == Phase.COMMITTING) {
       LoadNote first = new LoadNote(awaited.usualMillis(), 0, Phase.COMMITTING);
-      callers.awaitCommit(call, WaitPolicy.patienceNanos(first, true), flight::stopWaiting);
+      callers.awaitCommit(call, WaitPolicy.patienceNanos(first, true), flight::onMaxCommitWait);
     } else {
       callers.endCommitWait(call);
     }

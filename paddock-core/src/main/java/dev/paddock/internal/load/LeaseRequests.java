@@ -205,16 +205,21 @@ final class LeaseRequests<K, V> {
     holderUntilNanos = engine.env().nanoTime() + reply.leftMillis() * 1_000_000L;
   }
 
-  FillLease granted(AcquireReply reply, boolean degraded) {
+  FillLease granted(AcquireReply reply) {
+    boolean degraded = reply.status() == AcquireReply.Status.DEGRADED;
     events.leaseGranted(key, reply.epoch(), reply.seq(), degraded);
     if (degraded) {
       events.degraded(key, CacheEvent.Degraded.How.LOAD);
     }
-    return leaseOf(reply);
+    return leaseOf(reply, degraded);
   }
 
   /** A fill needs only the epoch and a seq, so the holder's will do for a load beside it. */
-  FillLease leaseOf(AcquireReply reply) {
+  FillLease borrow(AcquireReply held) {
+    return leaseOf(held, true);
+  }
+
+  private FillLease leaseOf(AcquireReply reply, boolean borrowed) {
     String holder = requireNonNull(owner);
     owner = null;
     return new FillLease(
@@ -226,6 +231,7 @@ final class LeaseRequests<K, V> {
         holder,
         reply.epoch(),
         reply.seq(),
+        borrowed,
         sentNanos,
         leaseMillis,
         FillWriter.graceMillis(leaseMillis),

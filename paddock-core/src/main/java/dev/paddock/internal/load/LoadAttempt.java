@@ -45,21 +45,36 @@ final class LoadAttempt<K, V> {
     }
   }
 
+  /**
+   * What a load starts from.
+   *
+   * @param replaced the old value that came with the grant, if any
+   * @param markers the tag markers as of the grant; null if the cache uses none
+   */
+  record Basis(
+      StoreCondition store, @Nullable StoredEntry replaced, @Nullable MarkerSnapshot markers) {}
+
   final long startNanos;
   private final long startMillis;
   private final AtomicLong stamp;
   private final CacheParts<K, V> cache;
   private final StoreKey key;
+
+  /** Keeps other processes from loading; null if nothing does. */
   private final @Nullable FillLease lease;
+
   private final @Nullable StoredEntry replaced;
+  final StoreCondition store;
+  final @Nullable MarkerSnapshot markers;
+
+  /** Whether the result may be offered to the store. */
   final boolean storable;
+
   final Flight<K, V> flight;
+  final LoadSupervisor<K, V> supervisor;
 
   /** Completes, with the fill's outcome if there is one, when the flight has used the result. */
   final CompletableFuture<@Nullable FillOutcome> settled = new CompletableFuture<>();
-
-  /** Whether it has no lease because the store failed or is full. */
-  volatile boolean storeFailed;
 
   /** Whether its flight has left the table, so that a clear no longer finds it. */
   volatile boolean forgotten;
@@ -80,24 +95,22 @@ final class LoadAttempt<K, V> {
   private boolean endReported;
   private long loadNanos;
 
-  /**
-   * Starts the clock.
-   *
-   * @param lease keeps other processes from loading; null if nothing does
-   * @param storable whether the result may be offered to the store
-   */
+  /** Starts the clock. */
   LoadAttempt(
       Flight<K, V> flight,
+      LoadSupervisor<K, V> supervisor,
       CacheParts<K, V> cache,
-      @Nullable FillLease lease,
-      boolean storable,
-      @Nullable StoredEntry replaced) {
+      CurrentLease current,
+      Basis basis) {
     this.cache = cache;
     this.flight = flight;
     this.key = flight.key();
-    this.lease = lease;
-    this.storable = storable;
-    this.replaced = replaced;
+    this.supervisor = supervisor;
+    this.lease = current.owned();
+    this.storable = current.isPresent();
+    this.store = basis.store();
+    this.replaced = basis.replaced();
+    this.markers = basis.markers();
     this.stamp = new AtomicLong(cache.local().stamp(key));
     this.startNanos = cache.engine().env().nanoTime();
     this.startMillis = cache.engine().gateway().store().earliestMillis(key);
@@ -249,8 +262,19 @@ final class LoadAttempt<K, V> {
     stamp.incrementAndGet();
   }
 
+  /**
+   * Whether a late caller may get the result without the store's proof that it is current. A call
+   * that has moved here from another flight may be older than this load. In an outage nothing can
+   * be proven, and callers must not wait for one load after another.
+   */
+  boolean needsNoProof(Call<K, V> call) {
+    return call.startNanos - startNanos < 0
+        || call.inProcess
+        || (store == StoreCondition.FAILED && call.storeFailed && isCurrent());
+  }
+
   /** Whether tag invalidations allow callers that arrived during the load to share it. */
-  boolean mayShare(@Nullable FillRequest fill, @Nullable MarkerSnapshot markers) {
+  boolean mayShare(@Nullable FillRequest fill) {
     return fill == null
         ? cache.policy().mayShare(markers, tags(), startMillis)
         : cache.policy().mayShare(markers, fill.entry().tags(), fill.entry().loadStartMillis());

@@ -14,7 +14,6 @@ import dev.paddock.internal.limit.Permit;
 import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.load.LoadAttempt.Background;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.StoreKey;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,6 +29,7 @@ final class LoadPermits<K, V> {
   private static final long CHECK_NANOS = 100_000_000L;
 
   private final Flight<K, V> flight;
+  private final LoadSupervisor<K, V> supervisor;
   private final CacheParts<K, V> cache;
   private final Callers<K, V> callers;
   private final Serial serial;
@@ -57,19 +57,15 @@ final class LoadPermits<K, V> {
   /** Set while the load is known to be queued. */
   private Environment.@Nullable Timer check;
 
-  LoadPermits(
-      Flight<K, V> flight,
-      CacheParts<K, V> cache,
-      StoreKey key,
-      Callers<K, V> callers,
-      Serial serial) {
+  LoadPermits(Flight<K, V> flight, LoadSupervisor<K, V> supervisor, FlightParts<K, V> parts) {
     this.flight = flight;
-    this.cache = cache;
-    this.callers = callers;
-    this.serial = serial;
+    this.supervisor = supervisor;
+    this.cache = parts.table().cache;
+    this.callers = parts.callers();
+    this.serial = parts.serial();
     this.limiter = cache.limiter();
     this.claim =
-        limiter == null ? null : new Permit.Claim(key, () -> serial.execute(this::giveWay));
+        limiter == null ? null : new Permit.Claim(parts.key(), () -> serial.execute(this::giveWay));
   }
 
   private static boolean isBatch(@Nullable Loader<?, ?> loader) {
@@ -215,7 +211,7 @@ final class LoadPermits<K, V> {
     if (check == null) {
       queuedNanos = cache.engine().env().nanoTime();
       scheduleCheck();
-      flight.onQueued();
+      supervisor.onQueued();
     }
     callers.startWaits(null);
   }
@@ -272,7 +268,7 @@ final class LoadPermits<K, V> {
             onNotGranted(outcome);
           } else if (check != null) {
             stopWaiting();
-            flight.startLoadClocks();
+            supervisor.startClocks();
           }
         });
   }

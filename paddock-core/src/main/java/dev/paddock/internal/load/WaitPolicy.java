@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The waiting rule of one cache: how long a caller waits for a load, who loads next, and what
- * waiters do when a load stores nothing. {@link Flight} and {@link Hedging} apply it. Thread-safe.
+ * waiters do when a load stores nothing. {@link Answers} and {@link Hedging} apply it. Thread-safe.
  */
 public final class WaitPolicy {
   static final long NEVER = Long.MAX_VALUE / 2;

@@ -298,17 +298,17 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
         of(
             "late-callers-served",
             "a caller that came during a load gets its value, whatever happened meanwhile",
-            ENGINE + "load/Flight.java",
+            ENGINE + "load/Settlement.java",
             Worlds.CACHE,
             "(shares ? served : again).add(call);",
             "served.add(call);"),
         of(
             "answered-before-removal",
             "a flight answers its callers while it can still be joined",
-            ENGINE + "load/Flight.java",
+            ENGINE + "load/Settlement.java",
             Worlds.CACHE,
-            "    finish();\n    for (Call<K, V> call : served)",
-            "    engine.env().schedule(() -> serial.execute(this::finish), 1_000_000L);\n"
+            "    flight.finish();\n    for (Call<K, V> call : served)",
+            "    table.cache.engine().schedule(() -> parts.serial().execute(flight::finish), 1_000_000L);\n"
                 + "    for (Call<K, V> call : served)"),
         of(
             "push-without-poll",
@@ -342,9 +342,9 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
         of(
             "late-callers-past-barrier",
             "a caller that came during a load gets its value, whatever was tagged meanwhile",
-            ENGINE + "load/Flight.java",
+            ENGINE + "load/Settlement.java",
             Worlds.TAGS,
-            " && load.mayShare(fill, requests.markers)",
+            " && load.mayShare(request)",
             ""),
         of(
             "adopted-without-epoch",
@@ -384,7 +384,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
         of(
             "refresh-unchecked",
             "a refresh returns a stale value without checking its tags and schema version",
-            ENGINE + "load/Flight.java",
+            ENGINE + "load/Acquisition.java",
             Worlds.MIXED,
             "toRefresh && call.canUse(cache.policy(), entry)",
             "toRefresh"),

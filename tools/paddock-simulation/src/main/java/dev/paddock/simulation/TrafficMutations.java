@@ -10,7 +10,6 @@ import java.util.List;
 
 /** Mutations of the waiting rule. */
 final class TrafficMutations {
-  private static final String FLIGHT = ENGINE + "load/Flight.java";
   private static final String POLICY = ENGINE + "load/WaitPolicy.java";
   private static final String RECENT = ENGINE + "load/RecentEndings.java";
 
@@ -25,7 +24,7 @@ final class TrafficMutations {
         of(
             "failure-shared",
             "waiters get the exception of another caller",
-            FLIGHT,
+            ENGINE + "load/Settlement.java",
             "(table.waiting.sharesUncached(call) && table.waiting.sharesUncached(sponsor))",
             "true"),
         of(
@@ -79,9 +78,9 @@ final class TrafficMutations {
         of(
             "bypass-not-stored",
             "the value of a load beside the lease holder's is not stored",
-            FLIGHT,
-            "startLoad(borrowed);",
-            "startLoad(null);"),
+            ENGINE + "load/Acquisition.java",
+            "parts.lease().take(requests.borrow(held));",
+            ""),
         of(
             "overload-unnoticed",
             "an overloaded source gets every caller's load",

@@ -1,0 +1,389 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.CacheEvent.ExtraLoad.Cause;
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.internal.entry.LocalState;
+import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.spi.AcquireReply;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first stage of a {@link Flight}: asks the store for the value or the lease, and asks again
+ * while another flight loads. After each reply, it tells the flight to serve a hit, wait, load, go
+ * quiet or fail. Confined to the flight's serialized tasks.
+ */
+final class Acquisition<K, V> {
+  private final Flight<K, V> flight;
+  private final FlightParts<K, V> parts;
+  private final CacheParts<K, V> cache;
+  private final StoreKey key;
+  private final FlightMode mode;
+  private final Callers<K, V> callers;
+  private final Answers<K, V> answers;
+  private final Hedging<K, V> hedging;
+  private final LeaseRequests<K, V> requests;
+  private final HolderWatch watch;
+
+  private StoreCondition store = StoreCondition.HEALTHY;
+
+  /** The old value that came with the grant. */
+  private @Nullable StoredEntry staleEntry;
+
+  /** Whether the last read found no value at all. */
+  private volatile boolean missKnown;
+
+  Acquisition(Flight<K, V> flight, FlightParts<K, V> parts, boolean missKnown) {
+    this.flight = flight;
+    this.parts = parts;
+    this.cache = parts.table().cache;
+    this.key = parts.key();
+    this.mode = parts.mode();
+    this.callers = parts.callers();
+    this.answers = parts.answers();
+    this.hedging = parts.hedging();
+    this.missKnown = missKnown;
+    this.requests = new LeaseRequests<>(parts.table(), key);
+    this.watch =
+        new HolderWatch(
+            cache.engine(),
+            cache.events(),
+            key,
+            parts.serial()::execute,
+            flight::poll,
+            this::onNotified);
+  }
+
+  /** Safe on any thread. */
+  boolean isMissKnown() {
+    return missKnown;
+  }
+
+  StoreCondition store() {
+    return store;
+  }
+
+  /** Sets whether the next attempt leaves the store out, because that has failed every caller. */
+  void skipStore(boolean skip) {
+    store = skip ? StoreCondition.FAILED : StoreCondition.HEALTHY;
+  }
+
+  /** What the load needs to know about the attempt that has led to it. */
+  LoadAttempt.Basis basis() {
+    return new LoadAttempt.Basis(store, staleEntry, requests.markers);
+  }
+
+  /** The owner that the request in progress would get the lease for. */
+  @Nullable String pendingOwner() {
+    return requests.owner;
+  }
+
+  long holderLeftNanos() {
+    return requests.holderLeftNanos();
+  }
+
+  /** Makes one attempt for the covered callers. */
+  void attempt() {
+    watch.looking();
+    staleEntry = null;
+    skipStore(store == StoreCondition.FAILED && mode != FlightMode.PRIVATE);
+    Hedging.Bid bid = hedging.bid(flight.background());
+    if (mode == FlightMode.PRIVATE) {
+      flight.queueLoad();
+    } else if (store == StoreCondition.FAILED) {
+      loadWithoutStore();
+    } else {
+      requests.borrows =
+          mode == FlightMode.BESIDE || !callers.covered().stream().allMatch(hedging::mayWait);
+      requests.send(
+          callers.covered(),
+          parts.early(),
+          mode == FlightMode.DEGRADED,
+          bid,
+          reply -> parts.serial().execute(() -> onReply(reply)));
+    }
+  }
+
+  private void onReply(@Nullable AcquireReply reply) {
+    if (flight.state() != FlightState.ACQUIRING) {
+      // The flight was closed meanwhile, which has released any grant.
+      return;
+    }
+    if (mode == FlightMode.REFRESH) {
+      if (reply != null && reply.granted()) {
+        onGranted(reply);
+      } else {
+        flight.finish().forEach(call -> call.notGranted(reply));
+      }
+      return;
+    }
+    if (reply == null) {
+      onStoreFailed();
+      return;
+    }
+    if (requests.shouldResend(reply)) {
+      flight.acquire();
+      return;
+    }
+    callers.covered().forEach(call -> call.forced = false);
+    long tally = requests.takeTally(reply);
+    requests.observe(reply);
+    missKnown =
+        reply.status() == AcquireReply.Status.GRANTED || reply.status() == AcquireReply.Status.WAIT;
+    if (reply.status() != AcquireReply.Status.DEGRADED) {
+      keepStaleFallbacks(reply.entry());
+    }
+    answers.afterLoadsElsewhere(tally, hedging.holderNanos(), reply.granted());
+    actOn(reply);
+  }
+
+  private void actOn(AcquireReply reply) {
+    StoredEntry entry = reply.entry();
+    switch (reply.status()) {
+      case HIT -> flight.onHit(entry);
+      case FRESH -> {
+        if (cache.config().refreshOnCaller()) {
+          serveStale(entry, false, false);
+        }
+        if (parts.early() != null && callers.isEmpty()) {
+          // Another process is refreshing it.
+          flight.goQuiet(reply.leftMillis());
+        } else {
+          flight.onHit(entry);
+        }
+      }
+      case GRANTED, STALE_GRANTED, MINE -> {
+        staleEntry = entry;
+        serveStale(entry, false, true);
+        onGranted(reply);
+      }
+      case DEGRADED -> onGranted(reply);
+      case STALE -> {
+        serveStale(entry, true, false);
+        waitForHolder(reply);
+      }
+      case WAIT -> waitForHolder(reply);
+      case COOLDOWN -> {
+        serveStale(entry, true, false);
+        onCoolDown(reply.leftMillis());
+      }
+      case HOLDOFF -> {
+        serveStale(entry, false, false);
+        loadUnstored("in the hold-off after an invalidation", reply.leftMillis());
+      }
+      case NO_LEASE -> {
+        serveStale(entry, false, false);
+        answers.serveOutageValues();
+        store = StoreCondition.FULL;
+        cache.local().watchWhileFull();
+        loadUnstored("the store can't take a lease now", storeTimeoutMillis());
+      }
+      case TOO_LATE -> onStoreFailed();
+    }
+  }
+
+  private void onGranted(AcquireReply reply) {
+    parts.lease().take(requests.granted(reply));
+    if (!flight.endsForNobody()) {
+      hedging.granted(reply);
+      flight.onGranted();
+    }
+  }
+
+  /** Only what the latest reply holds may serve a caller whose load fails or takes too long. */
+  private void keepStaleFallbacks(@Nullable StoredEntry entry) {
+    for (Call<K, V> call : callers.covered()) {
+      call.keepSpare(cache.policy(), entry);
+      parts.timeouts().startSoft(call);
+    }
+  }
+
+  /**
+   * Serves an old value to those who accept it.
+   *
+   * @param toRefresh whether a forced refresh takes it too, because it can't load now
+   * @param granted whether this flight loads next, for which it needs one caller's loader
+   */
+  private void serveStale(@Nullable StoredEntry entry, boolean toRefresh, boolean granted) {
+    if (entry == null) {
+      return;
+    }
+    List<Call<K, V>> covered = callers.covered();
+    for (Call<K, V> call : covered) {
+      boolean leads = granted && cache.config().refreshOnCaller() && call == covered.get(0);
+      boolean accepts =
+          call.refresh
+              ? toRefresh && call.canUse(cache.policy(), entry)
+              : call.acceptsStale(cache.policy(), entry);
+      if (accepts && !leads) {
+        callers.remove(call);
+        callers.endWait(call, WaitEnd.ANSWERED);
+        if (granted) {
+          flight.refreshAfter(call);
+        }
+        call.execute(() -> parts.table().reads.useStale(call, entry));
+      }
+    }
+  }
+
+  /** Another process loads: wait for it, or, if nobody here needs the value, leave it alone. */
+  private void waitForHolder(AcquireReply reply) {
+    long leftMillis = reply.leftMillis();
+    if (mode == FlightMode.DEGRADED) {
+      failDegraded();
+      return;
+    }
+    if (mode == FlightMode.BESIDE && !callers.isEmpty()) {
+      loadBeside(reply);
+      return;
+    }
+    requests.heldByAnother(reply);
+    if (callers.isEmpty()) {
+      flight.goQuiet(leftMillis);
+      return;
+    }
+    hedging.heldByAnother(reply);
+    if (requests.borrows && hedging.hasWaitedInVain()) {
+      loadBeside(reply);
+      return;
+    }
+    String reason = requests.reasonToStopWaiting(callers);
+    if (reason != null) {
+      loadUnstored(reason, leftMillis);
+      return;
+    }
+    flight.startWaiting();
+    callers.awaitHolder();
+    long untilTakeover = hedging.untilTakeover();
+    if (untilTakeover <= 0 || hedging.hasWaitedInVain()) {
+      flight.acquire();
+    } else {
+      watch.waitFor(leftMillis * 1_000_000L);
+      watch.lookWithin(untilTakeover);
+    }
+  }
+
+  /** Lets a caller that has just joined wait for the holder too. */
+  void addWaiter(Call<K, V> call) {
+    callers.awaitHolder(call);
+    hedging.joined(call);
+    watch.lookWithin(hedging.mayWait(call) ? hedging.untilTakeover(call) : 0);
+  }
+
+  /**
+   * Answers with the value in a notification, which saves a poll. Returns false if it cannot.
+   *
+   * <p>The value must be from the epoch of the last reply. Every invalidation ends the epoch, so
+   * none came between the load and that reply, which is newer than the covered calls.
+   */
+  private boolean onNotified(StoredEntry entry) {
+    if (flight.state() != FlightState.WAITING
+        || !requests.isFromCurrentEpoch(entry)
+        || !cache.policy().isFresh(key, entry)) {
+      return false;
+    }
+    if (callers.late().isEmpty()) {
+      flight.onHit(entry);
+      return true;
+    }
+    // The late callers share the next poll.
+    List<Call<K, V>> served = callers.covered();
+    served.forEach(callers::remove);
+    answers.serve(served, entry);
+    flight.acquire();
+    return true;
+  }
+
+  /** Loads without waiting for the holder, and fills under its epoch. */
+  private void loadBeside(AcquireReply held) {
+    parts.table().waiting.report(callers.all().get(0), Cause.BYPASSED);
+    parts.lease().take(requests.borrow(held));
+    requests.reset();
+    flight.queueLoad();
+  }
+
+  private void onStoreFailed() {
+    store = StoreCondition.FAILED;
+    for (Call<K, V> call : callers.covered()) {
+      call.storeFailed = true;
+    }
+    loadWithoutStore();
+  }
+
+  /** In an outage, each process runs one load per key. */
+  private void loadWithoutStore() {
+    answers.serveOutageValues();
+    loadWithoutLease(storeTimeoutMillis());
+  }
+
+  /** The store answers, but what is loaded now must not, or can't, be stored. */
+  private void loadUnstored(String reason, long leftMillis) {
+    if (!callers.isEmpty()) {
+      cache.events().notStored(key, reason);
+    }
+    loadWithoutLease(leftMillis);
+  }
+
+  private void loadWithoutLease(long quietMillis) {
+    requests.reset();
+    LocalState.Failure failure = store.isOutage() ? cache.local().failure(key) : null;
+    if (mode == FlightMode.DEGRADED) {
+      failDegraded();
+    } else if (callers.isEmpty()) {
+      // A refresh in the background is not worth a load that would not be stored.
+      flight.goQuiet(quietMillis);
+    } else if (failure != null) {
+      onCoolDown(
+          Math.max(1, (failure.untilNanos() - cache.engine().env().nanoTime()) / 1_000_000L));
+    } else {
+      flight.queueLoad();
+    }
+  }
+
+  /** Fails the callers, because a recent failure has started a backoff. */
+  private void onCoolDown(long leftMillis) {
+    if (mode == FlightMode.DEGRADED) {
+      failDegraded();
+      return;
+    }
+    List<Call<K, V>> all = callers.all();
+    if (flight.background() == null && !all.isEmpty()) {
+      flight.finish();
+    } else {
+      callers.clear();
+      flight.goQuiet(leftMillis);
+    }
+    LocalState.Failure failure = cache.local().failure(key);
+    answers.failAll(
+        all,
+        Reason.COOL_DOWN,
+        Duration.ofMillis(leftMillis),
+        failure == null ? null : failure.cause());
+  }
+
+  /** A caller that is refused the degraded load has already used up its {@code maxWait}. */
+  private void failDegraded() {
+    answers.failAll(flight.finish(), Reason.MAX_WAIT, flight.retryAfter(), null);
+  }
+
+  private long storeTimeoutMillis() {
+    return cache.engine().gateway().timeoutMillis();
+  }
+
+  /** Forgets the wait so far. The next attempt asks as a new owner. */
+  void reset() {
+    requests.reset();
+  }
+
+  /** Stops polling and unsubscribes. */
+  void stopWatching() {
+    watch.close();
+  }
+}

@@ -1,0 +1,179 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.Otherwise;
+import dev.paddock.internal.entry.LoadedValue;
+import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.internal.load.WaitPolicy.Next;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ways in which a flight ends a caller's wait: with a value, with a failure, or by sending it
+ * to another flight. Has no state, and runs in the flight's serialized tasks.
+ */
+final class Answers<K, V> {
+  private final FlightTable<K, V> table;
+  private final StoreKey key;
+  private final Callers<K, V> callers;
+  private final Supplier<StoreCondition> store;
+
+  Answers(
+      FlightTable<K, V> table,
+      StoreKey key,
+      Callers<K, V> callers,
+      Supplier<StoreCondition> store) {
+    this.table = table;
+    this.key = key;
+    this.callers = callers;
+    this.store = store;
+  }
+
+  /** Answers with a fresh entry from the store, which is null if it is unreadable. */
+  void serve(List<Call<K, V>> served, @Nullable StoredEntry entry) {
+    for (Call<K, V> call : served) {
+      callers.endWait(call, WaitEnd.ANSWERED);
+      call.execute(() -> table.reads.useAcquired(call, entry));
+    }
+  }
+
+  /** Answers with a value loaded earlier in this outage. The store would fail late callers too. */
+  void serveOutageValues() {
+    for (Call<K, V> call : callers.all()) {
+      if (table.serveOutageValue(call)) {
+        callers.remove(call);
+        callers.endWait(call, WaitEnd.ANSWERED);
+      }
+    }
+  }
+
+  /** Answers with the result of a load. A caller that may not share it loads for itself. */
+  void deliver(LoadAttempt<K, V> load, Call<K, V> call) {
+    callers.endWait(call, WaitEnd.ANSWERED);
+    if (call == load.sponsor) {
+      call.answer(LoadedValue.lookup(load.run().value()));
+    } else if (!load.isSharedWith(call)) {
+      dismiss(call, Next.ALONE, Ending.UNSTORED);
+    } else {
+      table.share(call, load.result());
+    }
+  }
+
+  void failAll(
+      List<Call<K, V>> calls, Reason reason, Duration retryAfter, @Nullable Throwable cause) {
+    for (Call<K, V> call : calls) {
+      callers.endWait(call, WaitEnd.FAILED);
+      table.fallbacks.answer(call, reason, retryAfter, cause);
+    }
+  }
+
+  /**
+   * Answers a caller whose {@code maxWait} is over.
+   *
+   * @param queued whether it waited for a permit, rather than for a running load
+   */
+  void afterMaxWait(Call<K, V> call, boolean queued, Duration retryAfter) {
+    if (call.fromBatch) {
+      call.direct = true;
+      table.loadDirectly(call, requireNonNull(call.loader));
+    } else if (queued) {
+      table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
+    } else if (call.options.otherwise() instanceof Otherwise.LoadDegraded<K, V>
+        && !table.fallbacks.hasStale(call)) {
+      table.loadAlone(call, FlightMode.DEGRADED);
+    } else {
+      table.fallbacks.answer(call, Reason.MAX_WAIT, retryAfter, null);
+    }
+  }
+
+  /** Lets callers read the key again. */
+  void startOver(List<Call<K, V>> calls) {
+    for (Call<K, V> call : calls) {
+      callers.endWait(call, WaitEnd.ANSWERED);
+    }
+    table.reads.startOver(calls);
+  }
+
+  /**
+   * Applies the waiting rule to the loads that the callers have waited for in other flights.
+   *
+   * @param tally how those loads have ended; see {@link Ending}
+   * @param granted whether this flight has the lease now, so that one caller can load here
+   */
+  void afterLoadsElsewhere(long tally, long loadNanos, boolean granted) {
+    // The last kind has the last word on whether the source is overloaded.
+    for (Ending ending : List.of(Ending.OVERLOADED, Ending.FAILED, Ending.UNSTORED)) {
+      long loads = ending.countIn(tally);
+      if (loads > 0) {
+        List<Call<K, V>> waiters =
+            callers.all().stream().filter(call -> !table.waiting.sharesUncached(call)).toList();
+        table.waiting.ended(
+            key,
+            ending,
+            loads,
+            loadNanos,
+            waiters,
+            (call, next) -> {
+              boolean loadsHere =
+                  granted && next.alone() && call == waiters.get(waiters.size() - 1);
+              if (!loadsHere && !next.equals(Next.RETRY)) {
+                callers.remove(call);
+                dismiss(call, next, ending);
+              }
+            });
+      }
+    }
+  }
+
+  /** Lets the callers of a finished flight retry together, or load for themselves. */
+  void afterFailure(LoadAttempt<K, V> load, @Nullable Ending ending, List<Call<K, V>> waiters) {
+    waiters.forEach(call -> callers.endWait(call, WaitEnd.FAILED));
+    waiters.removeIf(Call::isGone);
+    List<Call<K, V>> again = new ArrayList<>();
+    BiConsumer<Call<K, V>, Next> then =
+        (call, next) -> {
+          if (next.equals(Next.RETRY)) {
+            again.add(call);
+          } else {
+            dismiss(call, next, Ending.FAILED);
+          }
+        };
+    if (ending != null) {
+      table.waiting.ended(key, ending, 0, load.loadNanos(), waiters, then);
+    } else {
+      for (Call<K, V> call : waiters) {
+        then.accept(call, call.retried ? Next.ALONE : Next.RETRY);
+        call.retried = true;
+      }
+    }
+    if (!again.isEmpty()) {
+      table.enter(again, false);
+    }
+  }
+
+  /** Ends the wait of a caller that has left this flight, and waits for no other load. */
+  void dismiss(Call<K, V> call, Next next, Ending ending) {
+    callers.endWait(call, ending == Ending.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
+    call.storeFailed |= store.get() == StoreCondition.FAILED;
+    if (table.waiting.sharesUncached(call)) {
+      // The plain cache promises one load at a time, even if an annotated method shares the key.
+      table.reads.startOver(List.of(call));
+    } else if (next.failure() != null) {
+      table.fallbacks.answer(call, Reason.LOAD_FAILED, Duration.ZERO, next.failure());
+    } else if (ending == Ending.UNSTORED || !table.fallbacks.serveStale(call)) {
+      table.loadBeside(call);
+    }
+  }
+}

@@ -1,0 +1,94 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.spi.StoreKey;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lease that a flight loads under, if any. A {@link FillLease#borrowed borrowed} lease is never
+ * renewed or released here. Only the flight's serialized tasks change it; any thread may read it.
+ */
+final class CurrentLease {
+  private final FillWriter writer;
+  private final StoreKey key;
+  private volatile @Nullable FillLease lease;
+
+  CurrentLease(FillWriter writer, StoreKey key) {
+    this.writer = writer;
+    this.key = key;
+  }
+
+  void take(FillLease granted) {
+    lease = granted;
+  }
+
+  /** The lease to fill under, whether owned or borrowed. */
+  @Nullable FillLease get() {
+    return lease;
+  }
+
+  /** The lease, unless it is borrowed. */
+  @Nullable FillLease owned() {
+    FillLease held = lease;
+    return held == null || held.borrowed ? null : held;
+  }
+
+  boolean isPresent() {
+    return lease != null;
+  }
+
+  void startRenewing() {
+    FillLease owned = owned();
+    if (owned != null) {
+      owned.start();
+    }
+  }
+
+  /** Lets the lease expire, but keeps it for a fill that may still come. */
+  void stopRenewing() {
+    FillLease held = lease;
+    if (held != null) {
+      held.end();
+    }
+  }
+
+  /** Frees the lease in the store, but keeps it for a fill that may still come. */
+  void releaseEarly() {
+    FillLease owned = owned();
+    if (owned != null) {
+      writer.releaseEarly(key, owned.owner);
+    }
+  }
+
+  void release() {
+    release(null, 0);
+  }
+
+  /**
+   * Gives the lease back.
+   *
+   * @param ending what waiters in other processes learn about the load, if anything
+   * @param coolDownMillis the failure backoff to start if there is no ending
+   */
+  void release(@Nullable Ending ending, long coolDownMillis) {
+    FillLease held = lease;
+    lease = null;
+    if (held == null) {
+      return;
+    }
+    held.end();
+    if (!held.borrowed && ending != null) {
+      writer.release(key, held.owner, ending);
+    } else if (!held.borrowed) {
+      writer.release(key, held.owner, coolDownMillis);
+    }
+  }
+
+  /** Drops a lease whose fill or release has already been sent. */
+  void forget() {
+    lease = null;
+  }
+}

@@ -1,0 +1,27 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.internal.Serial;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The collaborators that the stages of one {@link Flight} share.
+ *
+ * @param early the fresh value that the flight replaces before it expires, if any
+ */
+record FlightParts<K, V>(
+    FlightTable<K, V> table,
+    StoreKey key,
+    FlightMode mode,
+    @Nullable StoredEntry early,
+    Serial serial,
+    Callers<K, V> callers,
+    Answers<K, V> answers,
+    Hedging<K, V> hedging,
+    LoadTimeouts<K, V> timeouts,
+    CurrentLease lease) {}

@@ -1,0 +1,292 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheEvent.LoadEnd;
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.PaddockInterruptedException;
+import dev.paddock.internal.Serial;
+import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoredEntry;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The second stage of a {@link Flight}: gets the load its permits, hands it to a caller or the
+ * executor, and abandons it if it takes too long. The result goes to the {@link Settlement}.
+ * Confined to the flight's serialized tasks unless a method says otherwise.
+ */
+final class LoadSupervisor<K, V> {
+  private static final long AWAITED_CHECK_NANOS = 100_000_000L;
+
+  private final Flight<K, V> flight;
+  private final FlightParts<K, V> parts;
+  private final CacheParts<K, V> cache;
+  private final Serial serial;
+  private final Callers<K, V> callers;
+  private final Hedging<K, V> hedging;
+  private final CurrentLease lease;
+
+  /** Abandons the load, and later forgets it. */
+  private final RestartableTimer timer;
+
+  private @Nullable LoadPermits<K, V> permits;
+  private volatile @Nullable LoadAttempt<K, V> attempt;
+
+  /** Whether the load has its value, which may be stored only after a commit. */
+  private volatile boolean deferred;
+
+  LoadSupervisor(Flight<K, V> flight, FlightParts<K, V> parts) {
+    this.flight = flight;
+    this.parts = parts;
+    this.cache = parts.table().cache;
+    this.serial = parts.serial();
+    this.callers = parts.callers();
+    this.hedging = parts.hedging();
+    this.lease = parts.lease();
+    this.timer = new RestartableTimer(cache.engine());
+  }
+
+  /** The latest load, which may have ended. Safe on any thread. */
+  @Nullable LoadAttempt<K, V> attempt() {
+    return attempt;
+  }
+
+  /** Safe on any thread. */
+  boolean isDeferred() {
+    return deferred;
+  }
+
+  /** Whether the load, or the batch that it belongs to, waits for a permit. */
+  boolean isQueued() {
+    return permits != null && permits.isQueued();
+  }
+
+  private boolean isRunning(LoadAttempt<K, V> load) {
+    return attempt == load && flight.state() == FlightState.LOADING;
+  }
+
+  void requestPermits() {
+    permits = new LoadPermits<>(flight, this, parts);
+    permits.request(parts.table().bulkhead, flight.background());
+  }
+
+  void onQueued() {
+    hedging.queued(lease.owned());
+  }
+
+  /** Lets a caller that has just joined wait for the load. */
+  void addWaiter(Call<K, V> call) {
+    requireNonNull(permits).join(call);
+    hedging.watchFor(call);
+  }
+
+  /** Takes the key out of its queued batch, if that belongs to a caller that has left. */
+  void leaveBatchOf(Call<K, V> call) {
+    LoadAttempt<K, V> load = attempt;
+    if (load != null && call == load.sponsor) {
+      requireNonNull(permits).leaveBatch();
+    }
+  }
+
+  void begin(LoadAttempt.Basis basis) {
+    LoadAttempt<K, V> load = new LoadAttempt<>(flight, this, cache, lease, basis);
+    attempt = load;
+    StoredEntry early = parts.early();
+    if (early != null && lease.isPresent() && basis.replaced() != null) {
+      StoreKey key = parts.key();
+      cache.early().begun(key.toString(), early, cache.engine().gateway().store().nowMillis(key));
+    }
+    handOver(load);
+  }
+
+  private void handOver(LoadAttempt<K, V> load) {
+    LoadPermits<K, V> held = requireNonNull(permits);
+    load.permits = held;
+    Runnable onEnd =
+        () -> {
+          held.release();
+          serial.execute(() -> onLoaded(load));
+        };
+
+    if (!load.handOver(
+        held.leaders(callers.covered()),
+        flight.background(),
+        onEnd,
+        () -> serial.execute(() -> onLeaderLeft(load)))) {
+      load.ended(LoadEnd.INTERRUPTED);
+      attempt = null;
+      lease.release();
+
+      // Every caller has left, or the executor has been shut down.
+      flight.onClose();
+      return;
+    }
+    startClocks();
+  }
+
+  /** Starts the timeouts of the load and its waiters. A queued batch restarts them when it runs. */
+  void startClocks() {
+    LoadAttempt<K, V> load = requireNonNull(attempt);
+    Call<K, V> sponsor = requireNonNull(load.sponsor);
+    if (callers.isCovered(sponsor)) {
+      callers.endWait(sponsor, WaitEnd.ANSWERED);
+      parts.timeouts().loadStarted(load, sponsor);
+    }
+    callers.startWaits(sponsor);
+    hedging.started(load, lease.owned());
+    timer.start(
+        cache.config().maxLoadTime().toNanos(), () -> serial.execute(() -> onMaxLoadTime(load)));
+  }
+
+  /** The leader left before its loader began, so the next one can use the same lease. */
+  private void onLeaderLeft(LoadAttempt<K, V> load) {
+    if (isRunning(load)) {
+      callers.remove(requireNonNull(load.leader));
+      callers.coverAll();
+      handOver(load);
+    }
+  }
+
+  private void onMaxLoadTime(LoadAttempt<K, V> load) {
+    if (!isRunning(load)) {
+      return;
+    }
+    load.ended(LoadEnd.ABANDONED);
+    parts.table().leases.loaded(load.elapsedNanos());
+    if (callers.isEmpty()) {
+      cache.events().refreshFailed(parts.key(), null);
+    }
+    flight.abandon();
+    for (Call<K, V> call : callers.all()) {
+      if (!load.holds(call)) {
+        callers.remove(call);
+        callers.endWait(call, WaitEnd.TIMED_OUT);
+        parts.table().fallbacks.answer(call, Reason.MAX_LOAD_TIME, cache.config().coolDown(), null);
+      }
+    }
+    if (load.run().runsElsewhere()) {
+      forgetLater(load);
+    }
+  }
+
+  /** Unregisters the flight after a while, so that a load that never ends does not leak it. */
+  private void forgetLater(LoadAttempt<K, V> load) {
+    timer.start(
+        2 * cache.config().maxLoadTime().toNanos(),
+        () -> {
+          load.forgotten = true;
+          parts.table().forget(flight);
+        });
+  }
+
+  /** Completes the future once nobody in this process waits for the load. Safe on any thread. */
+  void whenUnawaited(LoadAttempt<K, V> load, CompletableFuture<Boolean> unawaited) {
+    serial.execute(
+        () -> {
+          if (isRunning(load) && hedging.isAwaited(requireNonNull(load.sponsor))) {
+            // Callers that leave tell nobody.
+            cache.engine().schedule(() -> whenUnawaited(load, unawaited), AWAITED_CHECK_NANOS);
+          } else {
+            unawaited.complete(true);
+          }
+        });
+  }
+
+  /**
+   * Notes that the value awaits a commit, and lets others load if that takes too long. Safe on any
+   * thread.
+   */
+  void deferFill(LoadAttempt<K, V> load, long nanos) {
+    serial.execute(
+        () -> {
+          if (isRunning(load)) {
+            deferred = true;
+            load.ended(LoadEnd.LOADED);
+            hedging.committing(lease.owned());
+            timer.start(nanos, () -> serial.execute(() -> onCommitOverdue(load)));
+          }
+        });
+  }
+
+  private void onCommitOverdue(LoadAttempt<K, V> load) {
+    if (isRunning(load)) {
+      flight.abandon();
+      forgetLater(load);
+      lease.releaseEarly();
+      hedging.standAside(load.sponsor);
+    }
+  }
+
+  private void onLoaded(LoadAttempt<K, V> load) {
+    boolean filling = attempt == load && flight.state().expectsResult() && useResult(load);
+    if (!filling) {
+      load.settled.complete(null);
+    }
+  }
+
+  /** Returns whether a fill was sent. */
+  private boolean useResult(LoadAttempt<K, V> load) {
+    timer.cancel();
+    hedging.stop();
+    flight.leaveAdmission();
+    requireNonNull(permits).end(false);
+    LoadRun<K, V> run = load.run();
+    Throwable failure = run.failure();
+    if (failure == null) {
+      if (isRunning(load)) {
+        parts.table().leases.loaded(load.elapsedNanos());
+      }
+      load.ended(run.value() == null ? LoadEnd.ABSENT : LoadEnd.LOADED);
+      return new Settlement<>(flight, parts, load).onValue(deferred);
+    } else if (run.isGivenUp() || (load.leader != null && run.failedByInterrupt())) {
+      load.ended(LoadEnd.INTERRUPTED);
+      boolean retry = isRunning(load) && requireNonNull(permits).wasMissing();
+      onLeaderInterrupted(retry ? null : load.leader, failure);
+    } else {
+      load.ended(LoadEnd.FAILED);
+      new Settlement<>(flight, parts, load).onFailure(failure);
+    }
+    return false;
+  }
+
+  /** Only the interrupted call ends here: the others get a new lease and a new leader. */
+  private void onLeaderInterrupted(@Nullable Call<K, V> by, Throwable failure) {
+    lease.release();
+    attempt = null;
+    hedging.leaderLeft();
+    if (by == null) {
+      flight.cancelBackground();
+    } else if (callers.remove(by)) {
+      callers.endWait(by, WaitEnd.CANCELLED);
+      by.fail(new PaddockInterruptedException("interrupted while loading " + parts.key(), failure));
+    }
+    if (flight.state() == FlightState.ABANDONED) {
+      flight.finish();
+    } else {
+      flight.acquire();
+    }
+  }
+
+  /**
+   * Stops supervising the load, and gives back the permits that no running loader needs.
+   *
+   * @param keepBulkhead whether a load that has begun keeps its {@code maxConcurrentLoads} permit
+   *     until its loader ends
+   */
+  void end(boolean keepBulkhead) {
+    timer.cancel();
+    LoadAttempt<K, V> load = attempt;
+    if (load != null) {
+      load.ended(LoadEnd.ABANDONED);
+    }
+    if (permits != null) {
+      permits.end(keepBulkhead && load != null);
+    }
+  }
+}

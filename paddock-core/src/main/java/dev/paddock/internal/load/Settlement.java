@@ -1,0 +1,219 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.internal.Limits;
+import dev.paddock.internal.load.Fallbacks.Reason;
+import dev.paddock.spi.FillOutcome;
+import dev.paddock.spi.FillRequest;
+import dev.paddock.spi.StoreKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last stage of a {@link Flight}: stores the result of one load or releases its lease, and
+ * decides who is served, who retries and who loads alone. Runs in the flight's serialized tasks.
+ *
+ * <p>Covered callers are older than the load, so its value is new enough for them. A late caller
+ * may have come after an invalidation. It needs <em>proof</em> that there was none: the reply to a
+ * command that was sent after it came.
+ */
+final class Settlement<K, V> {
+  /** The shortest pause between two refreshes whose values cannot be stored. */
+  private static final long UNSTORED_MILLIS = 1_000;
+
+  private final Flight<K, V> flight;
+  private final FlightParts<K, V> parts;
+  private final FlightTable<K, V> table;
+  private final StoreKey key;
+  private final Callers<K, V> callers;
+  private final CurrentLease lease;
+  private final LoadAttempt<K, V> load;
+  private final Call<K, V> sponsor;
+
+  /** The late callers that were there when the store was asked for proof. */
+  private final Set<Call<K, V>> awaitingProof = new HashSet<>();
+
+  Settlement(Flight<K, V> flight, FlightParts<K, V> parts, LoadAttempt<K, V> load) {
+    this.flight = flight;
+    this.parts = parts;
+    this.table = parts.table();
+    this.key = parts.key();
+    this.callers = parts.callers();
+    this.lease = parts.lease();
+    this.load = load;
+    this.sponsor = requireNonNull(load.sponsor);
+  }
+
+  /**
+   * Settles a load whose loader has returned.
+   *
+   * @param deferred whether its value had to wait for a commit
+   * @return whether a fill was sent
+   */
+  boolean onValue(boolean deferred) {
+    if (load.store.isOutage()) {
+      load.keepForOutage();
+    }
+    boolean shared = load.isSharedWith(sponsor);
+    boolean countsAsUnstored = !shared && parts.mode().countsForWaiters();
+    if (countsAsUnstored && deferred) {
+      // A rollback says no more about the key than a failure does.
+      lease.release(Ending.FAILED, 0);
+      parts.answers().afterFailure(load, Ending.FAILED, flight.finish());
+      return false;
+    }
+    if (shared) {
+      table.waiting.recent.forget(key);
+    } else if (countsAsUnstored) {
+      table.waiting.recent.onEnded(key, Ending.UNSTORED, load.loadNanos(), false, false);
+    }
+    FillLease held = lease.get();
+    FillRequest request = held == null ? null : load.fillRequest(held);
+    if (held != null && request != null) {
+      fill(held, request);
+      return true;
+    }
+    parts.hedging().loaded(load, null);
+    if (held != null && shared && !callers.late().isEmpty() && !load.run().isSkipped()) {
+      proveByLease(held);
+    } else {
+      lease.release(countsAsUnstored ? Ending.UNSTORED : null, 0);
+      endWithoutProof();
+    }
+    return false;
+  }
+
+  private void fill(FillLease held, FillRequest request) {
+    if (!held.borrowed && flight.state() == FlightState.LOADING) {
+      table.leases.leaseEnded(key, held.leaseMillis(), held.renewals(), held.ranOut());
+    }
+    awaitProof();
+    table.writer.fill(
+        request,
+        load.markers,
+        !held.borrowed,
+        outcome -> parts.serial().execute(() -> onFilled(request, outcome)));
+  }
+
+  private void onFilled(FillRequest request, @Nullable FillOutcome outcome) {
+    if (outcome == null || outcome == FillOutcome.REFUSED) {
+      load.keepForOutage();
+    }
+    parts.hedging().loaded(load, outcome);
+    // An adopted fill finds the store full only after all of its checks.
+    boolean proven =
+        FillWriter.isProof(outcome)
+            || (outcome == FillOutcome.REFUSED && sponsor instanceof ClaimCall);
+    answerCallers(proven && load.mayShare(request));
+    load.settled.complete(outcome);
+  }
+
+  /** An invalidation revokes the lease, so still owning it is as good a proof as a stored fill. */
+  private void proveByLease(FillLease held) {
+    awaitProof();
+    table.writer.confirmAndRelease(
+        key,
+        held,
+        owned -> parts.serial().execute(() -> answerCallers(owned && load.mayShare(null))));
+  }
+
+  private void awaitProof() {
+    lease.stopRenewing();
+    if (flight.state() == FlightState.LOADING) {
+      flight.startFilling();
+      awaitingProof.addAll(callers.late());
+    }
+  }
+
+  private void endWithoutProof() {
+    if (callers.isEmpty() && flight.background() != null && flight.state() == FlightState.LOADING) {
+      // A refresh whose value can't be stored must not follow each hit.
+      flight.goQuiet(
+          Math.max(Limits.millisRoundedUp(table.cache.config().coolDown()), UNSTORED_MILLIS));
+    } else {
+      answerCallers(false);
+    }
+  }
+
+  /** Ends the flight. Callers for whom its value may be too old read again. */
+  private void answerCallers(boolean proven) {
+    if (flight.state() == FlightState.DONE) {
+      return;
+    }
+    lease.forget();
+    List<Call<K, V>> served = new ArrayList<>(callers.covered());
+    List<Call<K, V>> again = new ArrayList<>();
+    for (Call<K, V> call : callers.late()) {
+      boolean shares =
+          (proven && awaitingProof.contains(call))
+              || load.needsNoProof(call)
+              || !load.isSharedWith(call);
+      (shares ? served : again).add(call);
+    }
+    List<Call<K, V>> former =
+        parts.hedging().formerWaiters(call -> proven || load.needsNoProof(call));
+    flight.finish();
+    for (Call<K, V> call : served) {
+      parts.answers().deliver(load, call);
+    }
+    former.stream()
+        .filter(load::isSharedWith)
+        .forEach(call -> table.share(call, load.result(), () -> {}));
+    for (Call<K, V> call : again) {
+      call.storeFailed |= load.store == StoreCondition.FAILED;
+      call.missExpected = load.run().isSkipped();
+      call.awaitedLoads++;
+    }
+    parts.answers().startOver(again);
+  }
+
+  /** Settles a load whose loader has thrown. */
+  void onFailure(Throwable failure) {
+    FlightMode mode = parts.mode();
+    // The backoff of a refresh is local, because one in the store would outlast the value.
+    Duration coolDown =
+        mode == FlightMode.REFRESH || (sponsor.isDescribed() && Ending.isRefusal(failure))
+            ? Duration.ZERO
+            : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
+    Duration retryAfter = lease.isPresent() || load.store.isOutage() ? coolDown : Duration.ZERO;
+    load.keepFailure(failure, retryAfter);
+    // A backoff is what the application has chosen instead of the waiting rule.
+    Ending ending =
+        coolDown.isZero() && mode.countsForWaiters() && !table.waiting.sharesUncached(sponsor)
+            ? table.waiting.failed(sponsor, failure, load.loadNanos())
+            : null;
+    lease.release(ending, Limits.millisRoundedUp(coolDown));
+    List<Call<K, V>> all = flight.finish();
+    if (mode == FlightMode.REFRESH || !all.contains(sponsor) || table.fallbacks.hasStale(sponsor)) {
+      table.cache.events().refreshFailed(key, failure);
+    }
+    List<Call<K, V>> waiters = new ArrayList<>();
+    for (Call<K, V> call : all) {
+      boolean stale = table.fallbacks.hasStale(call);
+      callers.endWait(call, stale ? WaitEnd.ANSWERED : WaitEnd.FAILED);
+      if (stale
+          || call == sponsor
+          || (table.waiting.sharesUncached(call) && table.waiting.sharesUncached(sponsor))) {
+        table.fallbacks.answer(
+            call,
+            call == sponsor ? Reason.OWN_LOAD_FAILED : Reason.LOAD_FAILED,
+            retryAfter,
+            failure);
+      } else {
+        waiters.add(call);
+      }
+    }
+    parts.answers().afterFailure(load, ending, waiters);
+  }
+}
