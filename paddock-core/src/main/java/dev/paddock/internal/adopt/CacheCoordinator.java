@@ -89,7 +89,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     GrantObserver observer = refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
     ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
     if (replaced != null) {
-      call.broken = RawValues.seen(replaced);
+      call.next.replace(RawValues.seen(replaced));
     }
     if (admit(call)) {
       flights.enter(List.of(call), false);
@@ -100,11 +100,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claimInProcess(byte[] key, boolean blocking, boolean outage, Claimant claimant) {
     ClaimCall<K, V> call = call(key, options, blocking, claimant, GrantObserver.NONE);
-    call.storeFailed = true;
-    call.inProcess = true;
+    call.next.stayInProcess(() -> outage && !readsFail && writes().isIdle());
     if (outage) {
       readsFail = true;
-      call.mayRejoin = () -> !readsFail && writes().isIdle();
     }
     if (admit(call)) {
       flights.enter(List.of(call), false);

@@ -159,8 +159,7 @@ final class BulkRead<K, V> {
     for (StoreKey storeKey : distinct.subList(from, to)) {
       K key = requireNonNull(userKeys.get(storeKey));
       BulkCall<K, V> call = new BulkCall<>(this, key, storeKey, foreground, options, now);
-      call.fromBatch = fromBatch;
-      call.direct = direct.contains(storeKey);
+      call.setNesting(fromBatch, direct.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }

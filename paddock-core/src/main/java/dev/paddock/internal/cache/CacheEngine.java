@@ -304,10 +304,10 @@ final class CacheEngine<K, V> implements Cache<K, V>, Coordinator.Source {
     }
     if (call.nested) {
       LoadStack.checkRecursion(parts.space(), List.of(call.storeKey));
-      call.fromBatch = LoadStack.isInBatch(parts.space());
-      call.direct = LoadStack.isLoading(parts.space(), call.storeKey);
+      call.setNesting(
+          LoadStack.isInBatch(parts.space()), LoadStack.isLoading(parts.space(), call.storeKey));
     }
-    call.context = CallerContext.capture(config.taskDecorator());
+    call.setContext(CallerContext.capture(config.taskDecorator()));
   }
 
   private Loader<K, V> ownLoader() {

@@ -83,7 +83,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       return false;
     }
     call.nearStamp = from.stamp(call.storeKey);
-    Lookup<V> found = call.forced ? null : nearValue(call.key, call.options);
+    Lookup<V> found = call.next.isForced() ? null : nearValue(call.key, call.options);
     if (found != null) {
       call.answer(found);
     }
@@ -103,13 +103,13 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   /** Starts a call that need not read first; false if it has to. */
   private boolean startUnread(Call<K, V> call) {
     Loader<K, V> loader = call.loader;
-    if (!enabled || call.direct || call.options.isBypassed()) {
+    if (!enabled || call.isDirect() || call.options.isBypassed()) {
       if (loader == null) {
         call.answer(missing());
       } else {
         flights.loadDirectly(call, loader);
       }
-    } else if (loader != null && (call.forced || call.options.isMissExpected())) {
+    } else if (loader != null && (call.next.isForced() || call.options.isMissExpected())) {
       flights.enter(List.of(call), false);
     } else if (loader != null && flights.isMissKnown(call.storeKey)) {
       miss(call);
@@ -142,14 +142,10 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   public void startOver(List<Call<K, V>> calls) {
     List<Call<K, V>> together = new ArrayList<>();
     for (Call<K, V> call : calls) {
-      call.spare = null;
+      call.dropStaleFallback();
       if (engine.isClosed()) {
         call.fail(closed(call));
-      } else if (call.forced
-          || call.storeFailed
-          || call.broken != null
-          || call.missExpected
-          || call.options.isMissExpected()) {
+      } else if (call.next.skipsRead() || call.options.isMissExpected()) {
         together.add(call);
       } else {
         reads.read(call);
@@ -176,7 +172,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
               ? error
               : new StoreException("reading " + call.storeKey + " failed", null, false));
     } else {
-      call.storeFailed = true;
+      call.next.onStoreFailed();
       if (!flights.serveOutageValue(call)) {
         flights.enter(List.of(call), false);
       }
@@ -234,7 +230,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
 
   private void replaceBroken(Call<K, V> call, StoredEntry entry, String reason) {
     events.unreadable(call.storeKey, reason);
-    call.broken = entry;
+    call.next.replace(entry);
     miss(call);
   }
 
@@ -243,7 +239,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
   public void useAcquired(Call<K, V> call, @Nullable StoredEntry entry) {
     if (entry == null) {
       events.unreadable(call.storeKey, "the store returned a value that this process can't read");
-      call.forced = true;
+      call.next.force();
       miss(call);
       return;
     }
@@ -283,11 +279,11 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     if (!passes(call, entry, () -> useRead(call, entry))) {
       return;
     }
-    call.barred = entry;
+    call.onTagCheckPassed(entry);
     long now = gateway.store().nowMillis(call.storeKey);
     boolean fresh = now < entry.softExpiryMillis();
     if (!fresh && !call.acceptsStale(policy, entry)) {
-      call.keepSpare(policy, entry);
+      call.keepStaleFallback(policy, entry);
       miss(call);
       return;
     }
@@ -319,7 +315,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
     cache.local().watch();
     // By identity: an entry that was read again can enter the near cache, so it is checked again.
     Barriers.Verdict verdict =
-        policy.verdict(call.storeKey, entry, call.startNanos, call.barred == entry);
+        policy.verdict(call.storeKey, entry, call.startNanos, call.passedTagCheck() == entry);
     if (verdict == Barriers.Verdict.UNKNOWN) {
       policy.resolve(
           entry,
@@ -330,7 +326,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
                     if (resolved == null) {
                       onRead(call, null, error);
                     } else if (resolved == Barriers.Verdict.GOOD) {
-                      call.barred = entry;
+                      call.onTagCheckPassed(entry);
                       again.run();
                     } else {
                       replaceOutdated(call, entry, resolved);
@@ -347,7 +343,7 @@ final class ReadPath<K, V> implements ReadCallbacks<K, V> {
       events.markerLost(call.storeKey);
     }
     events.outdated(call.storeKey);
-    call.broken = entry;
+    call.next.replace(entry);
     miss(call);
   }
 

@@ -132,7 +132,7 @@ final class Acquisition<K, V> {
       flight.acquire();
       return;
     }
-    callers.covered().forEach(call -> call.forced = false);
+    callers.covered().forEach(call -> call.next.stopForcing());
     long tally = requests.takeTally(reply);
     requests.observe(reply);
     missKnown =
@@ -200,7 +200,7 @@ final class Acquisition<K, V> {
   /** Only what the latest reply holds may serve a caller whose load fails or takes too long. */
   private void keepStaleFallbacks(@Nullable StoredEntry entry) {
     for (Call<K, V> call : callers.covered()) {
-      call.keepSpare(cache.policy(), entry);
+      call.keepStaleFallback(cache.policy(), entry);
       parts.timeouts().startSoft(call);
     }
   }
@@ -312,7 +312,7 @@ final class Acquisition<K, V> {
   private void onStoreFailed() {
     store = StoreCondition.FAILED;
     for (Call<K, V> call : callers.covered()) {
-      call.storeFailed = true;
+      call.next.onStoreFailed();
     }
     loadWithoutStore();
   }

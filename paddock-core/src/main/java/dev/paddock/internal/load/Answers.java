@@ -85,8 +85,8 @@ final class Answers<K, V> {
    * @param queued whether it waited for a permit, rather than for a running load
    */
   void afterMaxWait(Call<K, V> call, boolean queued, Duration retryAfter) {
-    if (call.fromBatch) {
-      call.direct = true;
+    if (call.isFromBatch()) {
+      call.makeDirect();
       table.loadDirectly(call, requireNonNull(call.loader));
     } else if (queued) {
       table.fallbacks.answer(call, Reason.QUEUE_TIMEOUT, retryAfter, null);
@@ -154,8 +154,8 @@ final class Answers<K, V> {
       table.waiting.ended(key, ending, 0, load.loadNanos(), waiters, then);
     } else {
       for (Call<K, V> call : waiters) {
-        then.accept(call, call.retried ? Next.ALONE : Next.RETRY);
-        call.retried = true;
+        then.accept(call, call.history().hasRetried() ? Next.ALONE : Next.RETRY);
+        call.history().markRetried();
       }
     }
     if (!again.isEmpty()) {
@@ -166,7 +166,9 @@ final class Answers<K, V> {
   /** Ends the wait of a caller that has left this flight, and waits for no other load. */
   void dismiss(Call<K, V> call, Next next, Ending ending) {
     callers.endWait(call, ending == Ending.UNSTORED ? WaitEnd.ANSWERED : WaitEnd.FAILED);
-    call.storeFailed |= store.get() == StoreCondition.FAILED;
+    if (store.get() == StoreCondition.FAILED) {
+      call.next.onStoreFailed();
+    }
     if (table.waiting.sharesUncached(call)) {
       // The plain cache promises one load at a time, even if an annotated method shares the key.
       table.reads.startOver(List.of(call));

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.load;
 
-import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
@@ -15,12 +14,9 @@ import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.spi.AcquireReply;
-import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * executor if it does not.
  */
 public abstract class Call<K, V> implements LoadLimiter.Waiter {
-  static final long NOT_WAITING = Long.MIN_VALUE;
 
   public final K key;
   public final StoreKey storeKey;
@@ -43,17 +38,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public final long startNanos;
   private final Claimant claimant;
 
-  /** Loads however fresh the value is; turned off once that has been asked for. */
-  public boolean forced;
-
   /** Was made by {@code refresh}. */
   final boolean refresh;
-
-  /** The store has failed this call: it does not ask it again. */
-  public boolean storeFailed;
-
-  /** Shares loads only with calls of its kind, so that it never waits for the store. */
-  public boolean inProcess;
 
   /** Made by a loader, on the thread where that runs. */
   public final boolean nested = LoadStack.isLoading();
@@ -61,82 +47,41 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** The fleet-wide permits of the loaders that made this call. */
   final List<Permit> permits;
 
-  /** A stored entry that this call could not use and that is to be replaced. */
-  public @Nullable StoredEntry broken;
+  public final NextAttempt next;
 
-  /** The call that came before this one, of those that collect for the same read. */
-  public @Nullable Call<K, V> collected;
+  // Where the call comes from.
+  private CallerContext context = CallerContext.NONE;
+  private boolean fromBatch;
+  private boolean direct;
 
-  /**
-   * A stale value that serves this call if its load fails or takes too long. From the last look
-   * that covers it, and so within what the call may get.
-   */
-  public @Nullable StoredEntry spare;
+  // The stored values that it may use.
+  private @Nullable StoredEntry passedTagCheck;
+  private @Nullable StoredEntry staleFallback;
+  private boolean refreshing;
 
-  /** The entry that has passed the tag check for this call. */
-  public @Nullable StoredEntry barred;
-
-  /** The near cache's stamp from before anything was asked for this call. */
-  public long nearStamp;
-
-  /** Has a usable old value, and runs the refresh if it wins the lease. */
-  boolean refreshing;
-
-  /** Has already waited for a load whose failure it did not share. */
-  boolean retried;
-
-  /** Asks for a key of the batch whose loader made this call, so it can't wait for that key. */
-  public boolean direct;
-
-  /** Whether Redis has answered the application again, so that it may wait for the fleet. */
-  public BooleanSupplier mayRejoin = () -> false;
-
-  /** Waited for a load that stored nothing, so another read would only miss. */
-  public boolean missExpected;
-
-  /**
-   * Made by the cache's own bulk loader. It loads instead of waiting, because the other batch may
-   * be waiting for this one.
-   */
-  public boolean fromBatch;
-
-  /** Restored around the loader when that runs on the executor. */
-  public CallerContext context = CallerContext.NONE;
-
-  /** Time spent waiting for a loader thread, which does not count towards {@code maxWait}. */
-  long queuedNanos;
-
-  /** How many loads it has waited for in vain, including the one that it is waiting for. */
-  int awaitedLoads;
-
-  private long awaitedEpoch = StoredEntry.NO_EPOCH;
-  private long awaitedSeq;
-
-  /** How many loads without a lease were overdue while it waited. */
-  int hedgesWithoutLease;
-
-  /** Has been reported as a miss, which is the only read that it counts as. */
-  public volatile boolean missed;
-
-  /** Has waited for a load or a permit. */
-  public volatile boolean waited;
-
-  /** Whether its loader has been chosen to run. */
-  volatile boolean loads;
-
-  // Bookkeeping of the flight that the call is in, touched only in that flight's turn.
-  WaitTimer.@Nullable Wait maxWait;
-  Environment.@Nullable Timer loadTimer;
-  Environment.@Nullable Timer commitTimer;
-  long commitWaitSinceNanos;
-  long waitingSinceNanos = NOT_WAITING;
-  @Nullable Consumer<WaitEnd> waitEnds;
-
-  /** Ends the wait of a caller that has left. Any thread may run it. */
-  volatile Runnable onLeft = () -> {};
-
+  // Its waits. The first two are created on demand, because a hit needs neither.
+  private @Nullable WaitHistory history;
+  private Callers.@Nullable Clocks clocks;
   private @Nullable Runnable keyWait;
   private List<Runnable> otherWaits = List.of();
+
+  /** Links the calls that share a read. Written by {@code ReadCoalescer}. */
+  public @Nullable Call<K, V> collected;
+
+  /** The near cache's stamp from before the first read. Written by {@code ReadPath}. */
+  public long nearStamp;
+
+  /** Whether it has been counted as a miss. Written by {@code ReadPath}. */
+  public volatile boolean missed;
+
+  /** Whether it has waited for a load or a permit. Written by {@link Callers}. */
+  public volatile boolean waited;
+
+  /** Ends the wait of a caller that has left, from any thread. Written by {@link Callers}. */
+  volatile @Nullable Runnable onLeft;
+
+  /** Whether its loader has been chosen to run. Written by {@link LoadAttempt}. */
+  volatile boolean loads;
 
   public Call(
       K key,
@@ -153,7 +98,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     this.claimant = loader instanceof Claimant.Source source ? source.claimant() : Claimant.UNKNOWN;
 
     this.refresh = refresh;
-    this.forced = refresh;
+    this.next = new NextAttempt(refresh);
     this.permits =
         loader instanceof BulkLoad<K, V> batch
             ? batch.callerPermits
@@ -184,13 +129,53 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return startNanos - claimant.waitedNanos();
   }
 
-  /** Counts a holder's load as awaited. A hedged load counts as part of the one that it hedges. */
-  void awaits(long epoch, long seq, boolean hedge) {
-    if (epoch != awaitedEpoch || (seq != awaitedSeq && !hedge)) {
-      awaitedLoads++;
+  /** What is restored around the loader when that runs on the executor. */
+  CallerContext context() {
+    return context;
+  }
+
+  public void setContext(CallerContext context) {
+    this.context = context;
+  }
+
+  /** Sets {@link #isFromBatch} and {@link #isDirect} for a call that a loader makes. */
+  public void setNesting(boolean fromBatch, boolean direct) {
+    this.fromBatch = fromBatch;
+    this.direct = direct;
+  }
+
+  /**
+   * Whether the cache's own bulk loader made it. It loads instead of waiting, because the other
+   * batch may be waiting for this one.
+   */
+  boolean isFromBatch() {
+    return fromBatch;
+  }
+
+  /**
+   * Whether it runs its loader without the cache, because its key is in a batch that it cannot wait
+   * for.
+   */
+  public boolean isDirect() {
+    return direct;
+  }
+
+  void makeDirect() {
+    direct = true;
+  }
+
+  WaitHistory history() {
+    if (history == null) {
+      history = new WaitHistory();
     }
-    awaitedEpoch = epoch;
-    awaitedSeq = seq;
+    return history;
+  }
+
+  Callers.Clocks clocks() {
+    if (clocks == null) {
+      clocks = new Callers.Clocks();
+    }
+    return clocks;
   }
 
   /** A piece of work in the caller's context. */
@@ -254,13 +239,42 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Whether a load in this caller's context blocks the caller itself. */
   public abstract boolean blocks();
 
+  /** The entry that has passed the tag check for this call. */
+  public @Nullable StoredEntry passedTagCheck() {
+    return passedTagCheck;
+  }
+
+  public void onTagCheckPassed(StoredEntry entry) {
+    passedTagCheck = entry;
+  }
+
+  /** The value from the call's latest read that serves it if its load fails or takes too long. */
+  @Nullable StoredEntry staleFallback() {
+    return staleFallback;
+  }
+
+  public void dropStaleFallback() {
+    staleFallback = null;
+  }
+
+  /** Whether it has a usable old value, and runs the refresh if it gets the lease. */
+  boolean isRefreshing() {
+    return refreshing;
+  }
+
+  /** The old value is null for a claim, whose caller has it. */
+  void startRefreshing(@Nullable StoredEntry oldValue) {
+    refreshing = true;
+    staleFallback = oldValue;
+  }
+
   boolean canUse(EntryPolicy<V> policy, StoredEntry entry) {
     return policy.isGood(storeKey, entry, startNanos, hasPassed(entry));
   }
 
   /** A check holds for the whole call, even if a later command returns the same value again. */
   private boolean hasPassed(StoredEntry entry) {
-    StoredEntry passed = barred;
+    StoredEntry passed = passedTagCheck;
     return passed != null
         && passed.loadStartMillis() == entry.loadStartMillis()
         && passed.tags().equals(entry.tags())
@@ -273,8 +287,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /** Keeps an entry as the stale fallback value if this call may use it. */
-  public void keepSpare(EntryPolicy<V> policy, @Nullable StoredEntry entry) {
-    spare =
+  public void keepStaleFallback(EntryPolicy<V> policy, @Nullable StoredEntry entry) {
+    staleFallback =
         entry != null && accepts(policy, entry, policy.inFailSafeWindow(storeKey, entry, options))
             ? entry
             : null;

@@ -30,6 +30,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Touched only in the turns of the flight it belongs to.
  */
 final class Callers<K, V> {
+  private static final long NOT_WAITING = Long.MIN_VALUE;
+
+  /** The timers of one caller. Its call carries them from flight to flight. */
+  static final class Clocks {
+    private long waitingSinceNanos = NOT_WAITING;
+    private WaitTimer.@Nullable Wait maxWait;
+    private @Nullable Consumer<WaitEnd> waitEnds;
+    private Environment.@Nullable Timer loadTimer;
+    private Environment.@Nullable Timer commitTimer;
+    private long commitWaitSinceNanos;
+    private long queuedNanos;
+  }
+
   private final EngineContext engine;
   private final String cache;
   private final @Nullable LoadLimiter limiter;
@@ -149,7 +162,8 @@ final class Callers<K, V> {
    * Starts a caller's clock, unless it runs. Its {@code maxWait} counts from the start of its call.
    */
   void startWait(Call<K, V> call) {
-    if (call.waitingSinceNanos != Call.NOT_WAITING) {
+    Clocks clocks = call.clocks();
+    if (clocks.waitingSinceNanos != NOT_WAITING) {
       return;
     }
     call.waited = true;
@@ -157,19 +171,25 @@ final class Callers<K, V> {
     call.waits();
     call.blockOtherLimits(limiter);
     long now = engine.env().nanoTime();
-    call.waitingSinceNanos = now;
+    clocks.waitingSinceNanos = now;
     waits.onStart();
     WaitObserver observer =
         call.loader instanceof WaitObserver own ? own : call.claimant().observer();
     if (observer != null) {
-      engine.events().guard(observer, () -> call.waitEnds = observer.waitBegins());
+      engine.events().guard(observer, () -> clocks.waitEnds = observer.waitBegins());
     }
     long left =
-        call.fromBatch
+        call.isFromBatch()
             ? 0
-            : call.options.maxWait().toNanos() - (now - call.firstStartNanos() - call.queuedNanos);
+            : call.options.maxWait().toNanos()
+                - (now - call.firstStartNanos() - clocks.queuedNanos);
     // Even with no time left in a turn of its own: nobody is removed while a list is gone through.
-    call.maxWait = timer.start(() -> expire(call), left);
+    clocks.maxWait = timer.start(() -> expire(call), left);
+  }
+
+  /** The time spent waiting for a loader thread does not count towards {@code maxWait}. */
+  void onAdmitted() {
+    all().forEach(call -> call.clocks().queuedNanos = engine.env().nanoTime() - call.startNanos);
   }
 
   /** Whether somebody has waited for at least half of its {@code maxWait}. */
@@ -186,7 +206,7 @@ final class Callers<K, V> {
   }
 
   private void expire(Call<K, V> call) {
-    if (call.waitingSinceNanos != Call.NOT_WAITING && remove(call)) {
+    if (call.clocks().waitingSinceNanos != NOT_WAITING && remove(call)) {
       endWait(call, WaitEnd.TIMED_OUT);
       onMaxWait.accept(call);
     }
@@ -198,7 +218,7 @@ final class Callers<K, V> {
    */
   void startLoadTimer(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
     cancelLoadTimer(call);
-    call.loadTimer = schedule(call, nanos, onTimeout);
+    call.clocks().loadTimer = schedule(call, nanos, onTimeout);
   }
 
   private Environment.Timer schedule(Call<K, V> call, long nanos, Consumer<Call<K, V>> onTimeout) {
@@ -216,9 +236,10 @@ final class Callers<K, V> {
   }
 
   private static void cancelLoadTimer(Call<?, ?> call) {
-    if (call.loadTimer != null) {
-      call.loadTimer.cancel();
-      call.loadTimer = null;
+    Clocks clocks = call.clocks();
+    if (clocks.loadTimer != null) {
+      clocks.loadTimer.cancel();
+      clocks.loadTimer = null;
     }
   }
 
@@ -226,40 +247,47 @@ final class Callers<K, V> {
    * Lets a caller in a transaction wait for a commit for what is left of its transaction's time.
    */
   void awaitCommit(Call<K, V> call, long totalNanos, Consumer<Call<K, V>> onTimeout) {
+    Clocks clocks = call.clocks();
     AtomicLong waited = call.claimant().commitWaitNanos();
-    if (waited != null && call.commitTimer == null) {
-      call.commitWaitSinceNanos = engine.env().nanoTime();
-      call.commitTimer = schedule(call, Math.max(0, totalNanos - waited.get()), onTimeout);
+    if (waited != null && clocks.commitTimer == null) {
+      clocks.commitWaitSinceNanos = engine.env().nanoTime();
+      clocks.commitTimer = schedule(call, Math.max(0, totalNanos - waited.get()), onTimeout);
     }
   }
 
+  boolean awaitsCommit(Call<K, V> call) {
+    return call.clocks().commitTimer != null;
+  }
+
   void endCommitWait(Call<K, V> call) {
-    if (call.commitTimer != null) {
-      call.commitTimer.cancel();
-      call.commitTimer = null;
+    Clocks clocks = call.clocks();
+    if (clocks.commitTimer != null) {
+      clocks.commitTimer.cancel();
+      clocks.commitTimer = null;
       requireNonNull(call.claimant().commitWaitNanos())
-          .addAndGet(engine.env().nanoTime() - call.commitWaitSinceNanos);
+          .addAndGet(engine.env().nanoTime() - clocks.commitWaitSinceNanos);
     }
   }
 
   /** Stops a caller's clocks. */
   void endWait(Call<K, V> call, WaitEnd end) {
+    Clocks clocks = call.clocks();
     endCommitWait(call);
     call.unblock();
     cancelLoadTimer(call);
-    if (call.maxWait != null) {
-      call.maxWait.cancel();
-      call.maxWait = null;
+    if (clocks.maxWait != null) {
+      clocks.maxWait.cancel();
+      clocks.maxWait = null;
     }
-    if (call.waitingSinceNanos == Call.NOT_WAITING) {
+    if (clocks.waitingSinceNanos == NOT_WAITING) {
       return;
     }
-    long nanos = engine.env().nanoTime() - call.waitingSinceNanos;
-    call.waitingSinceNanos = Call.NOT_WAITING;
+    long nanos = engine.env().nanoTime() - clocks.waitingSinceNanos;
+    clocks.waitingSinceNanos = NOT_WAITING;
     waits.onEnd();
-    Consumer<WaitEnd> told = call.waitEnds;
+    Consumer<WaitEnd> told = clocks.waitEnds;
     if (told != null) {
-      call.waitEnds = null;
+      clocks.waitEnds = null;
       engine.events().guard(told, () -> told.accept(end));
     }
     if (engine.events().on()) {

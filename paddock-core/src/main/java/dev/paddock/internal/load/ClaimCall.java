@@ -94,7 +94,10 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
   /** Lets the caller go on without an answer, and ends its wait. */
   public void release() {
     if (answer().complete(new Unstored(null)) || answer().isCancelled()) {
-      onLeft.run();
+      Runnable endWait = onLeft;
+      if (endWait != null) {
+        endWait.run();
+      }
     }
   }
 
@@ -105,7 +108,7 @@ public final class ClaimCall<K, V> extends Call<K, V> implements Claim {
 
   @Override
   public void waits() {
-    if (refreshing) {
+    if (isRefreshing()) {
       notGranted(null);
     } else {
       waiting.complete(true);

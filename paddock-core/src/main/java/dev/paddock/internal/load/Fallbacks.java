@@ -74,8 +74,8 @@ final class Fallbacks<K, V> {
   }
 
   boolean hasStale(Call<K, V> call) {
-    call.keepSpare(cache.policy(), call.spare);
-    return call.spare != null;
+    call.keepStaleFallback(cache.policy(), call.staleFallback());
+    return call.staleFallback() != null;
   }
 
   /** Answers with the call's stale fallback value; false if it has none that is still usable. */
@@ -83,8 +83,8 @@ final class Fallbacks<K, V> {
     if (!hasStale(call)) {
       return false;
     }
-    StoredEntry entry = requireNonNull(call.spare);
-    call.spare = null;
+    StoredEntry entry = requireNonNull(call.staleFallback());
+    call.dropStaleFallback();
     cache.events().degraded(call.storeKey, How.STALE);
     call.execute(() -> reads.useStale(call, entry));
     return true;

@@ -95,7 +95,8 @@ public final class Flight<K, V> {
           background = refresh;
           first.forEach(this::addLate);
           acquisition.skipStore(
-              !first.isEmpty() && callers.all().stream().allMatch(call -> call.storeFailed));
+              !first.isEmpty()
+                  && callers.all().stream().allMatch(call -> call.next.hasStoreFailed()));
           if (engine.isClosed()) {
             onClose();
           } else if (limit == null || joined) {
@@ -205,7 +206,7 @@ public final class Flight<K, V> {
 
   private void onAdmitted() {
     if (state == FlightState.NEW) {
-      callers.all().forEach(call -> call.queuedNanos = engine.env().nanoTime() - call.startNanos);
+      callers.onAdmitted();
       acquire();
     }
   }
@@ -231,7 +232,7 @@ public final class Flight<K, V> {
       case DONE, ABANDONED -> table.reads.startOver(List.of(call));
       case NEW -> {
         addLate(call);
-        acquisition.skipStore(store() == StoreCondition.FAILED && call.storeFailed);
+        acquisition.skipStore(store() == StoreCondition.FAILED && call.next.hasStoreFailed());
         if (admission != null && (background != null || !table.waitsForThread(call))) {
           leaveAdmission();
           onAdmitted();
@@ -250,7 +251,7 @@ public final class Flight<K, V> {
       }
       case QUIET -> {
         // What the store did to those before says nothing about this caller.
-        acquisition.skipStore(call.storeFailed);
+        acquisition.skipStore(call.next.hasStoreFailed());
         addLate(call);
         acquire();
       }
@@ -312,7 +313,7 @@ public final class Flight<K, V> {
 
   /** A caller's transaction has waited long enough for the commits of others. */
   void onMaxCommitWait(Call<K, V> call) {
-    if (call.commitTimer != null && callers.remove(call)) {
+    if (callers.awaitsCommit(call) && callers.remove(call)) {
       answers.dismiss(call, Next.ALONE, Ending.UNSTORED);
       if (state == FlightState.WAITING) {
         endsForNobody();
@@ -419,7 +420,7 @@ public final class Flight<K, V> {
     if (lease.owned() != null) {
       supervisor.end(false);
       lease.release();
-      callers.all().forEach(call -> call.forced = call.refresh);
+      callers.all().forEach(call -> call.next.forceIfRefresh());
       acquisition.reset();
       startWaiting();
       timer.start(nanos, () -> serial.execute(this::poll));

@@ -48,7 +48,7 @@ public final class FlightTable<K, V> {
           .room(LoadGate.NO_LIMIT, LoadGate.NO_LIMIT);
   private final Map<StoreKey, Flight<K, V>> joinable = new ConcurrentHashMap<>();
 
-  /** The flights that only {@link Call#inProcess} calls join. */
+  /** The flights that only {@link NextAttempt#isInProcess in-process} calls join. */
   private final Map<StoreKey, Flight<K, V>> inProcess = new ConcurrentHashMap<>();
 
   /** Ordered, so that closing is deterministic. */
@@ -114,7 +114,7 @@ public final class FlightTable<K, V> {
   /** Starts a flight for the calls, or returns the one that their key already has. */
   private @Nullable Flight<K, V> beginOrFind(List<Call<K, V>> calls, boolean missing) {
     StoreKey key = calls.get(0).storeKey;
-    Map<StoreKey, Flight<K, V>> flights = calls.get(0).inProcess ? inProcess : joinable;
+    Map<StoreKey, Flight<K, V>> flights = calls.get(0).next.isInProcess() ? inProcess : joinable;
     Flight<K, V> running = flights.get(key);
     if (running == null) {
       Flight<K, V> flight =
@@ -142,8 +142,7 @@ public final class FlightTable<K, V> {
       return false;
     }
     if (cache.config().refreshOnCaller()) {
-      call.refreshing = true;
-      call.spare = entry;
+      call.startRefreshing(entry);
       begin(flight, List.of(call), null);
     } else {
       begin(flight, List.of(), LoadAttempt.Background.of(call));
@@ -153,7 +152,7 @@ public final class FlightTable<K, V> {
 
   /** Starts a claim's early refresh. A miss cannot join it, and waits through the store instead. */
   public void refreshAlone(ClaimCall<K, V> call, StoredEntry due) {
-    call.refreshing = true;
+    call.startRefreshing(null);
     begin(newFlight(call.storeKey, FlightMode.REFRESH, due), List.of(call), null);
   }
 
@@ -182,7 +181,7 @@ public final class FlightTable<K, V> {
   /** Lets a call that has waited in vain run its own load, which is stored like any other. */
   void loadBeside(Call<K, V> call) {
     if (!call.returnsAlone()) {
-      call.forced = call.refresh;
+      call.next.forceIfRefresh();
       loadAlone(call, FlightMode.BESIDE);
     }
   }
@@ -229,7 +228,7 @@ public final class FlightTable<K, V> {
         new LoadRun<>(
             call.key,
             call.storeKey,
-            call.direct && loader instanceof CoalescedLoads<K, V> batches
+            call.isDirect() && loader instanceof CoalescedLoads<K, V> batches
                 ? batches.inline()
                 : loader,
             null,

@@ -111,7 +111,7 @@ final class Hedging<K, V> {
   private int hedgesWithoutLease() {
     int most = 0;
     for (Call<K, V> call : callers.all()) {
-      most = Math.max(most, call.hedgesWithoutLease);
+      most = Math.max(most, call.history().hedgesWithoutLease());
     }
     return most;
   }
@@ -141,7 +141,8 @@ final class Hedging<K, V> {
     hedges = hedgesWithoutLease();
     replaces = true;
     for (Call<K, V> call : callers.all()) {
-      call.awaits(reply.epoch(), reply.seq(), LoadNote.decode(reply.note()).hedges() > 0);
+      call.history()
+          .addLoad(reply.epoch(), reply.seq(), LoadNote.decode(reply.note()).hedges() > 0);
       watchCommit(call, requireNonNull(holder).note);
     }
   }
@@ -154,13 +155,13 @@ final class Hedging<K, V> {
   /** Whether the callers should share a load beside the holder's. */
   boolean hasWaitedInVain() {
     return callers.all().stream()
-        .anyMatch(call -> !mayWait(call) && call.awaitedLoads > WaitPolicy.MAX_AWAITED_LOADS);
+        .anyMatch(call -> !mayWait(call) && call.history().loads() > WaitPolicy.MAX_AWAITED_LOADS);
   }
 
   /** A caller has joined those that wait for the holder. */
   void joined(Call<K, V> call) {
     if (holder != null) {
-      call.awaits(holder.epoch, holder.seq, holder.note.hedges() > 0);
+      call.history().addLoad(holder.epoch, holder.seq, holder.note.hedges() > 0);
       watchCommit(call, holder.note);
     }
   }
@@ -190,7 +191,7 @@ final class Hedging<K, V> {
 
   /** Whether a caller that has just joined may wait for the holder at all. */
   boolean mayWait(Call<K, V> call) {
-    return !policy.isOn() || call.awaitedLoads < WaitPolicy.MAX_AWAITED_LOADS;
+    return !policy.isOn() || call.history().loads() < WaitPolicy.MAX_AWAITED_LOADS;
   }
 
   /** The time until one of the callers takes over the holder's lease. */
@@ -312,7 +313,7 @@ final class Hedging<K, V> {
     if (due.size() > nested.size()) {
       overdue = true;
       if (held == null) {
-        waiters().forEach(call -> call.hedgesWithoutLease = hedges + 1);
+        waiters().forEach(call -> call.history().setHedgesWithoutLease(hedges + 1));
       }
       standAside(sponsor());
     } else {
@@ -326,11 +327,7 @@ final class Hedging<K, V> {
     List<Call<K, V>> others = callers.all();
     others.removeIf(call -> call == loading || call.isGone());
     for (Call<K, V> call : others) {
-      call.missExpected = true;
-      call.forced = call.refresh;
-      // The store may be back, and the fleet may have a load to wait for.
-      call.inProcess = call.inProcess && !call.mayRejoin.getAsBoolean();
-      call.storeFailed = call.inProcess;
+      call.next.leaveLoad();
       dismiss(call);
     }
     table.reads.startOver(others);
@@ -384,9 +381,9 @@ final class Hedging<K, V> {
   void leaderLeft() {
     FillLease lost = held;
     if (lost != null) {
-      callers.all().forEach(call -> call.awaits(lost.epoch, lost.seq, hedges > 0));
+      callers.all().forEach(call -> call.history().addLoad(lost.epoch, lost.seq, hedges > 0));
     } else {
-      callers.all().forEach(call -> call.awaitedLoads++);
+      callers.all().forEach(call -> call.history().addLoad());
     }
     replaces = true;
     overdue = false;

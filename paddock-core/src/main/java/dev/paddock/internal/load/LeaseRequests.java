@@ -86,14 +86,14 @@ final class LeaseRequests<K, V> {
         early == null ? AcquireRequest.Mode.NORMAL : AcquireRequest.Mode.REPLACE_STALE;
     StoredEntry seen = early;
     for (Call<K, V> call : calls) {
-      if (call.forced) {
+      if (call.next.isForced()) {
         mode = AcquireRequest.Mode.FORCED;
         seen = null;
         break;
       }
-      if (call.broken != null) {
+      if (call.next.unusable() != null) {
         mode = AcquireRequest.Mode.REPLACE_BROKEN;
-        seen = call.broken;
+        seen = call.next.unusable();
       }
     }
     String asking = owner == null ? engine.newOwner() : owner;

@@ -162,7 +162,7 @@ final class LoadAttempt<K, V> {
 
   private boolean runOnExecutor(Call<K, V> call, Loader<K, V> loader, Runnable onEnd) {
     LoadRun<K, V> next = prepare(call, loader, false, onEnd);
-    return cache.engine().execute(() -> next.run(call.context));
+    return cache.engine().execute(() -> next.run(call.context()));
   }
 
   private LoadRun<K, V> prepare(
@@ -241,7 +241,7 @@ final class LoadAttempt<K, V> {
       loadNanos = elapsedNanos();
       cache.events().loadEnded(key, Duration.ofNanos(loadNanos), avoided ? LoadEnd.AVOIDED : end);
       if ((end == LoadEnd.LOADED || end == LoadEnd.ABSENT)
-          && (inBackground || requireNonNull(sponsor).refreshing)) {
+          && (inBackground || requireNonNull(sponsor).isRefreshing())) {
         cache.events().refreshed(key);
       }
     }
@@ -269,8 +269,8 @@ final class LoadAttempt<K, V> {
    */
   boolean needsNoProof(Call<K, V> call) {
     return call.startNanos - startNanos < 0
-        || call.inProcess
-        || (store == StoreCondition.FAILED && call.storeFailed && isCurrent());
+        || call.next.isInProcess()
+        || (store == StoreCondition.FAILED && call.next.hasStoreFailed() && isCurrent());
   }
 
   /** Whether tag invalidations allow callers that arrived during the load to share it. */

@@ -200,7 +200,7 @@ final class LoadPermits<K, V> {
   private void onNotGranted(Outcome outcome) {
     // Under refreshOnCaller, a caller with a usable value does not wait behind the whole fleet.
     if (outcome == Outcome.REFUSED
-        || (!callers.isEmpty() && callers.all().stream().allMatch(call -> call.refreshing))) {
+        || (!callers.isEmpty() && callers.all().stream().allMatch(Call::isRefreshing))) {
       flight.onLoadRefused();
     } else {
       startWaiting();

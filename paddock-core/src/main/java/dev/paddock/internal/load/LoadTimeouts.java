@@ -39,7 +39,7 @@ final class LoadTimeouts<K, V> {
   /** Starts the soft timeout; false if there is none or the caller has no stale value. */
   boolean startSoft(Call<K, V> call) {
     Duration soft = table.cache.config().softLoadTimeout();
-    if (soft == null || call.spare == null) {
+    if (soft == null || call.staleFallback() == null) {
       return false;
     }
     long waited = table.cache.engine().env().nanoTime() - call.startNanos;

@@ -171,9 +171,11 @@ final class Settlement<K, V> {
         .filter(load::isSharedWith)
         .forEach(call -> table.share(call, load.result(), () -> {}));
     for (Call<K, V> call : again) {
-      call.storeFailed |= load.store == StoreCondition.FAILED;
-      call.missExpected = load.run().isSkipped();
-      call.awaitedLoads++;
+      if (load.store == StoreCondition.FAILED) {
+        call.next.onStoreFailed();
+      }
+      call.next.expectMiss(load.run().isSkipped());
+      call.history().addLoad();
     }
     parts.answers().startOver(again);
   }

@@ -170,7 +170,9 @@ public final class WaitPolicy {
     }
     // A caller with a stale fallback value has an answer as soon as the one load fails.
     return call.claimant().alone()
-        || (recent.onCall(call.storeKey) == State.BYPASSED && isOn() && call.spare == null);
+        || (recent.onCall(call.storeKey) == State.BYPASSED
+            && isOn()
+            && call.staleFallback() == null);
   }
 
   /** Whether a call takes another caller's failure or skipped value, as a plain cache's may. */
@@ -214,11 +216,11 @@ public final class WaitPolicy {
       long loadNanos,
       List<C> waiters,
       BiConsumer<C, Next> then) {
-    boolean again = loads > 1 || waiters.stream().anyMatch(waiter -> waiter.retried);
+    boolean again = loads > 1 || waiters.stream().anyMatch(waiter -> waiter.history().hasRetried());
     recent.onEnded(key, ending, loadNanos, again, loads > 0);
     State state = waiters.isEmpty() ? State.NORMAL : recent.onCall(key);
     for (C waiter : waiters) {
-      waiter.retried = true;
+      waiter.history().markRetried();
       if (state == State.OVERLOADED) {
         Throwable failure = recent.failureFor(key, waiter.claimant());
         then.accept(waiter, failure == null ? Next.ALONE : new Next(false, failure));

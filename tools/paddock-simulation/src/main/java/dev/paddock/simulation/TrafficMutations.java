@@ -120,10 +120,10 @@ final class TrafficMutations {
         of(
             "hedge-stays-in-process",
             "a load that began in an outage is hedged without asking Redis",
-            ENGINE + "load/Hedging.java",
-            "call.inProcess = call.inProcess && !call.mayRejoin.getAsBoolean();",
+            ENGINE + "load/NextAttempt.java",
+            "inProcess = inProcess && !storeIsBack.getAsBoolean();",
             "",
-            "call.storeFailed = call.inProcess;",
+            "storeFailed = inProcess;",
             ""));
   }
 }

@@ -1,0 +1,81 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Keeps the parts of a load from reaching into each other. */
+final class OwnershipTest {
+  private static final JavaClasses CORE =
+      new ClassFileImporter()
+          .importUrl(Flight.class.getProtectionDomain().getCodeSource().getLocation());
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        Flight.class,
+        Acquisition.class,
+        LoadSupervisor.class,
+        Settlement.class,
+        CurrentLease.class,
+        NextAttempt.class,
+        WaitHistory.class
+      })
+  void fields_areWrittenOnlyByTheirOwnClass(Class<?> type) {
+    assertThat(CORE.get(type).getFields())
+        .flatExtracting(OwnershipTest::writers)
+        .containsOnly(CORE.get(type));
+  }
+
+  @Test
+  void fieldsOfACall_haveOneWriterEach() {
+    assertThat(CORE.get(Call.class).getFields())
+        .isNotEmpty()
+        .allSatisfy(field -> assertThat(writers(field)).as(field.getName()).hasSize(1));
+  }
+
+  @Test
+  void acquisition_isReachedOnlyThroughItsFlight() {
+    noClasses()
+        .that()
+        .doNotBelongToAnyOf(Flight.class, Acquisition.class)
+        .should()
+        .dependOnClassesThat()
+        .belongToAnyOf(Acquisition.class)
+        .check(CORE);
+  }
+
+  @Test
+  void otherStages_doNotReachTheSupervisor() {
+    noClasses()
+        .that()
+        .belongToAnyOf(Acquisition.class, Settlement.class)
+        .should()
+        .accessClassesThat()
+        .belongToAnyOf(LoadSupervisor.class, LoadPermits.class)
+        .check(CORE);
+  }
+
+  /** A nested class counts as the class around it. */
+  private static List<JavaClass> writers(JavaField field) {
+    return field.getAccessesToSelf().stream()
+        .filter(access -> access.getAccessType() == AccessType.SET)
+        .map(access -> access.getOriginOwner())
+        .map(writer -> writer.getEnclosingClass().orElse(writer))
+        .distinct()
+        .toList();
+  }
+}
