@@ -7,7 +7,8 @@
  *
  * <ul>
  *   <li>{@code FlightTable} starts, joins and limits loads. {@code Flight} is the state machine of
- *       one load; read its opening comment first.
+ *       one load, whose stages are {@code Acquisition}, {@code LoadSupervisor} and {@code
+ *       Settlement}.
  *   <li>{@code LeaseRequests} acquires the lease, {@code FillLease} renews it, and {@code
  *       FillWriter} fills or releases it.
  *   <li>A caller is a {@code BlockingCall}, an {@code AsyncCall}, or a {@code ClaimCall} that runs
