@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot;
 
-import dev.paddock.spring.boot.internal.NamedSettings;
+import dev.paddock.spring.boot.internal.settings.NamedSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -32,7 +32,10 @@ final class LayersTest {
       new ClassFileImporter()
           .importUrl(Leased.class.getProtectionDomain().getCodeSource().getLocation());
 
-  /** What each package may use besides itself, the base package and {@link #SETTINGS}. */
+  /** The packages that all others may use. They use only the base package, whose name is empty. */
+  private static final Set<String> SHARED = Set.of("", "settings", "transaction");
+
+  /** What each package may use besides itself, {@link #SHARED} and {@link #SETTINGS}. */
   private static final Map<String, List<String>> BELOW =
       Map.ofEntries(
           Map.entry("actuator", List.of("outbox", "intercept", "writer", "engine")),
@@ -50,6 +53,8 @@ final class LayersTest {
           Map.entry("lock", List.of("connection")),
           Map.entry("connection", List.of()),
           Map.entry("value", List.of()),
+          Map.entry("settings", List.of()),
+          Map.entry("transaction", List.of()),
           Map.entry("", List.of()));
 
   private static final Set<Class<?>> SETTINGS =
@@ -74,6 +79,7 @@ final class LayersTest {
     }
     return !used.getPackageName().startsWith(INTERNAL)
         || layer(used).isEmpty()
+        || (SHARED.contains(layer(used)) && !SHARED.contains(layer(user)))
         || layer(used).equals(layer(user))
         || BELOW.get(layer(user)).contains(layer(used));
   }
@@ -119,6 +125,13 @@ final class LayersTest {
   }
 
   @Test
+  void basePackage_hasAtMost12Files() {
+    assertThat(MAIN.getPackage(INTERNAL).getClasses())
+        .filteredOn(type -> type.isTopLevelClass() && !type.isArray())
+        .hasSizeLessThanOrEqualTo(12);
+  }
+
+  @Test
   void publicPackage_hasOnlyPublicTypes() {
     assertThat(MAIN.getPackage(ROOT).getClasses())
         .filteredOn(type -> type.isTopLevelClass() && !type.getName().endsWith("package-info"))
@@ -144,6 +157,8 @@ final class LayersTest {
         .that()
         .resideInAnyPackage(
             INTERNAL,
+            INTERNAL + ".settings",
+            INTERNAL + ".transaction",
             INTERNAL + ".engine",
             INTERNAL + ".writer",
             INTERNAL + ".foreign",

@@ -8,11 +8,6 @@
  * <ul>
  *   <li>{@code SpringInternals} has all access to Spring's private members, and {@code
  *       Capabilities} says what this Spring version supports.
- *   <li>A {@code CallFrame} carries a call past the application's decorators.
- *   <li>{@code CacheTransaction} holds what waits for a commit, and {@code CommitRevocations}
- *       revokes leases there.
- *   <li>{@code CacheOptions} and {@code LoadLimits} apply the properties, and {@code
- *       PropertyBinding} accepts them as people type them.
  *   <li>{@code Beans} and {@code ListenerBeans} keep calls from waiting for the startup.
  * </ul>
  */

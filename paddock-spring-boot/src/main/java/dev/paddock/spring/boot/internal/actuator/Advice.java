@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.HotKeys;
 import dev.paddock.spring.boot.ProtectionMode;
-import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

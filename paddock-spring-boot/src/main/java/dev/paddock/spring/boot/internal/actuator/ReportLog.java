@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.actuator;
 
-import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

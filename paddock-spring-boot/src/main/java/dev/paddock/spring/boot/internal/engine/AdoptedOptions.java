@@ -8,7 +8,7 @@ import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.engine;
 import dev.paddock.CacheBuilder;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -6,11 +6,11 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.writer.AdoptedWriter;
 import dev.paddock.spring.boot.internal.writer.Adoption;
 import dev.paddock.spring.boot.internal.writer.CacheGraph;

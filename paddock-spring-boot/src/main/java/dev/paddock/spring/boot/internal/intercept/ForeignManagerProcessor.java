@@ -5,9 +5,9 @@
 package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.PropertyBinding;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.foreign.ForeignProxies;
+import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;

@@ -4,19 +4,19 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import static dev.paddock.spring.boot.internal.NamedSettings.letters;
+import static dev.paddock.spring.boot.internal.settings.NamedSettings.letters;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.NamedSettings;
-import dev.paddock.spring.boot.internal.NamedSettings.Variable;
 import dev.paddock.spring.boot.internal.NativeCaching;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.manager.CacheMethods;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.NamedSettings;
+import dev.paddock.spring.boot.internal.settings.NamedSettings.Variable;
 import dev.paddock.spring.boot.internal.template.TemplateAsides;
 import dev.paddock.spring.boot.internal.writer.CacheExpiry;
 import dev.paddock.spring.boot.internal.writer.CacheGraph;

@@ -8,14 +8,14 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockException;
 import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.CallFrame;
 import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.ResultKind;
-import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.foreign.ForeignCache;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
+import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import dev.paddock.spring.boot.internal.writer.AdoptedWriter;
 import dev.paddock.spring.boot.internal.writer.WriterRead;
 import java.lang.reflect.Method;
@@ -75,11 +75,11 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   private static @Nullable Object as(@Nullable CachedCall call, CacheOperationInvoker task) {
-    return CallFrame.current().withCall(call).<@Nullable Object>during(task::invoke);
+    return Caller.Source.CURRENT.<@Nullable Object>during(call, task::invoke);
   }
 
   private static CachedCall call() {
-    return (CachedCall) requireNonNull(CallFrame.current().call());
+    return (CachedCall) requireNonNull(Caller.Source.CURRENT.get());
   }
 
   @Override
@@ -269,7 +269,7 @@ public final class ProtectingCacheInterceptor extends CacheInterceptor {
   }
 
   private static boolean isBlockingCall() {
-    return CallFrame.current().call() instanceof CachedCall call
+    return Caller.Source.CURRENT.get() instanceof CachedCall call
         && ResultKind.of(call.method()) == ResultKind.BLOCKING;
   }
 

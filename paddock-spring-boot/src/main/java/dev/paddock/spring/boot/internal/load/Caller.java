@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.claim.Claimant;
-import dev.paddock.spring.boot.internal.CallFrame;
 import dev.paddock.spring.boot.internal.ResultKind;
+import dev.paddock.spring.boot.internal.transaction.CallLocal;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Map;
@@ -19,8 +19,11 @@ import reactor.util.context.ContextView;
 
 /** What is known about a call: what it asks for, and what it holds. */
 public final class Caller {
-  /** A call in a {@link CallFrame}. */
+  /** A call of an annotated method. */
   public interface Source {
+    /** The call that the interceptor is serving on this thread. It is null inside the method. */
+    CallLocal<Source> CURRENT = new CallLocal<>();
+
     Caller caller();
   }
 
@@ -63,7 +66,8 @@ public final class Caller {
 
   /** Describes the {@code sync} call that is asking a cache to load, or else a call by hand. */
   public static Caller current(Object loader) {
-    return CallFrame.current().call() instanceof Source call
+    Source call = Source.CURRENT.get();
+    return call != null
         ? call.caller()
         : new Caller(Cache.class, new Object[] {loader}, CallTrace.NONE);
   }

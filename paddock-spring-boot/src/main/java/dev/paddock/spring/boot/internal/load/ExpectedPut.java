@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.load;
 
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.client.OpenLoad;
-import dev.paddock.spring.boot.internal.CallFrame;
-import dev.paddock.spring.boot.internal.WriteIntent;
+import dev.paddock.spring.boot.internal.transaction.CallLocal;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +32,9 @@ public final class ExpectedPut implements TransactionSynchronization {
    */
   private record Deferred(Map<Object, ExpectedPut> byKey) {}
 
+  /** The put that this thread is making for a load. */
+  private static final CallLocal<ExpectedPut> CURRENT = new CallLocal<>();
+
   private final Object id;
   private final OpenLoad load;
   private final Fill fill;
@@ -50,7 +53,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   /** Runs the application's put for a load. */
   public static void capture(Object id, OpenLoad load, Fill fill, Runnable put) {
     ExpectedPut expected = new ExpectedPut(id, load, fill);
-    CallFrame.current().withPut(expected).run(put);
+    CURRENT.run(expected, put);
     if (expected.arrived || !TransactionSynchronizationManager.isSynchronizationActive()) {
       return;
     }
@@ -71,12 +74,10 @@ public final class ExpectedPut implements TransactionSynchronization {
 
   /** Returns true if a write belongs to a load and has been dealt with. */
   public static boolean fills(Object id, byte[] value, @Nullable Duration timeToLive) {
-    CallFrame frame = CallFrame.current();
+    ExpectedPut now = CURRENT.get();
     ExpectedPut expected =
-        frame.put() instanceof ExpectedPut now && !now.arrived && now.id.equals(id)
-            ? now
-            : deferred().get(id);
-    if (expected == null || frame.intent() == WriteIntent.UPDATE) {
+        now != null && !now.arrived && now.id.equals(id) ? now : deferred().get(id);
+    if (expected == null || WriteIntent.current() == WriteIntent.UPDATE) {
       return false;
     }
     if (expected.outdatedPuts > 0) {

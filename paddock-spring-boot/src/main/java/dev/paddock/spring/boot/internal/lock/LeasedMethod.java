@@ -9,7 +9,7 @@ import dev.paddock.LeaseTimeoutException;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.PropertyBinding;
+import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.LoadContext;
-import dev.paddock.spring.boot.internal.ValueCheck;
+import dev.paddock.spring.boot.internal.transaction.ValueCheck;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ValueCodecs;
-import dev.paddock.spring.boot.internal.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import java.util.List;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.util.ClassUtils;

@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.CacheConfiguration;
-import dev.paddock.spring.boot.internal.CacheOptions;
-import dev.paddock.spring.boot.internal.CacheTransaction;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;

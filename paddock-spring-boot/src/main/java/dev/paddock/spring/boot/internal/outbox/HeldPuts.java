@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.spring.boot.internal.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;

@@ -5,17 +5,17 @@
 package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.jdbc.OutboxTransaction;
-import dev.paddock.spring.boot.internal.CacheTransaction;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.ResultKind;
-import dev.paddock.spring.boot.internal.WriteIntent;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.intercept.CachedCall;
 import dev.paddock.spring.boot.internal.intercept.CallObserver;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.manager.SpringCache;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import dev.paddock.spring.boot.internal.writer.AdoptedWriter;
 import dev.paddock.spring.boot.internal.writer.CacheGraph;
 import java.lang.reflect.Method;

@@ -8,9 +8,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
-import dev.paddock.spring.boot.internal.CacheTransaction;
-import dev.paddock.spring.boot.internal.OutboxDeliveries;
-import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.writer.AdoptedWrites;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -6,9 +6,9 @@ package dev.paddock.spring.boot.internal.template;
 
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockSwitch;
-import dev.paddock.spring.boot.internal.InactiveSwitch;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.PropertyBinding;
+import dev.paddock.spring.boot.internal.settings.InactiveSwitch;
+import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;

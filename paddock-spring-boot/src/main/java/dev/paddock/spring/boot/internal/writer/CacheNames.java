@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.internal.CacheOptions;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes.Command;
-import dev.paddock.spring.boot.internal.OutboxRecorder;
+import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import org.jspecify.annotations.Nullable;
 
 /** What the outbox adds to the writes of adopted caches. The defaults add nothing. */

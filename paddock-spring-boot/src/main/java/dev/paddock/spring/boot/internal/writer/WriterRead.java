@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.client.AppKey;
-import dev.paddock.spring.boot.internal.CallFrame;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.transaction.CallLocal;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * load.
  */
 public final class WriterRead {
+  private static final CallLocal<WriterRead> CURRENT = new CallLocal<>();
 
   /** How a read ended. */
   public enum State {
@@ -77,11 +78,11 @@ public final class WriterRead {
   private volatile @Nullable Observation observation;
 
   static @Nullable WriterRead current() {
-    return (WriterRead) CallFrame.current().read();
+    return CURRENT.get();
   }
 
   public <T extends @Nullable Object> T during(Supplier<T> lookup) {
-    return CallFrame.current().withRead(this).during(lookup);
+    return CURRENT.during(this, lookup);
   }
 
   /** Returns an observer that answers the last read of the same lookup with the given value. */

@@ -2,12 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.LoadLimit;
 import dev.paddock.spring.boot.LoadLimitSettings;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.internal.Logs;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;

@@ -2,8 +2,9 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.transaction;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -20,12 +21,26 @@ public enum WriteIntent {
   /** Only adds an eviction to the outbox, and leaves Redis alone. */
   RECORD;
 
+  /** Null stands for OTHER, so that a pooled thread does not keep the class loader alive. */
+  private static final ThreadLocal<@Nullable WriteIntent> CURRENT = new ThreadLocal<>();
+
   public static WriteIntent current() {
-    return CallFrame.current().intent();
+    WriteIntent intent = CURRENT.get();
+    return intent == null ? OTHER : intent;
+  }
+
+  void enter() {
+    CURRENT.set(this == OTHER ? null : this);
   }
 
   public void run(Runnable write) {
-    CallFrame.current().withIntent(this).run(write);
+    WriteIntent outer = current();
+    enter();
+    try {
+      write.run();
+    } finally {
+      outer.enter();
+    }
   }
 
   /** Also covers a write that a transaction-aware cache defers until the commit. */
@@ -53,12 +68,12 @@ public enum WriteIntent {
 
     @Override
     public void afterCommit() {
-      CallFrame.current().withIntent(intent).enter();
+      intent.enter();
     }
 
     @Override
     public void afterCompletion(int status) {
-      CallFrame.current().withIntent(OTHER).enter();
+      OTHER.enter();
     }
   }
 }

@@ -2,12 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.settings;
 
-import static dev.paddock.spring.boot.internal.NamedSettings.letters;
+import static dev.paddock.spring.boot.internal.settings.NamedSettings.letters;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
+import dev.paddock.spring.boot.internal.Logs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.settings;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -12,7 +12,8 @@ import dev.paddock.LoadLimit;
 import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.NamedSettings.Variable;
+import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.settings.NamedSettings.Variable;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.transaction;
 
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.KeyRange;

@@ -2,10 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal;
+package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.internal.Logs;
 
 /** The switch of an application with {@code paddock.enabled=false}. */
 public final class InactiveSwitch implements PaddockSwitch {

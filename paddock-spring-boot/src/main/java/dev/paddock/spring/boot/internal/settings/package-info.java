@@ -1,0 +1,20 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/**
+ * Reads the {@code paddock.*} properties, and reports mistakes in them.
+ *
+ * <ul>
+ *   <li>{@code PropertyBinding} and {@code NamedSettings} accept the properties as people type
+ *       them.
+ *   <li>{@code CacheOptions} and {@code LoadLimits} apply them, or throw an {@code
+ *       InvalidPropertyException}.
+ *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which
+ *       Paddock is switched off.
+ * </ul>
+ */
+@NullMarked
+package dev.paddock.spring.boot.internal.settings;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,48 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.transaction;
+
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A thread-local value that is set while a task runs. It carries part of a call past the
+ * application's cache decorators, from the interceptor to the writer. Afterwards a pooled thread
+ * holds no value, which would keep the application's class loader alive.
+ */
+public final class CallLocal<V> {
+  @SuppressWarnings("ThreadLocalUsage") // Every instance of this class is a constant.
+  private final ThreadLocal<@Nullable V> current = new ThreadLocal<>();
+
+  public @Nullable V get() {
+    return current.get();
+  }
+
+  /**
+   * Runs a task with the given value, and then restores the previous one. It also restores the
+   * {@link WriteIntent}, which is reset by a transaction that ends inside the task.
+   */
+  public <T extends @Nullable Object> T during(@Nullable V value, Supplier<T> task) {
+    V outer = current.get();
+    WriteIntent intent = WriteIntent.current();
+    current.set(value);
+    try {
+      return task.get();
+    } finally {
+      current.set(outer);
+      intent.enter();
+    }
+  }
+
+  /** As {@link #during}, for a task without a result. */
+  public void run(V value, Runnable task) {
+    during(
+        value,
+        () -> {
+          task.run();
+          return true;
+        });
+  }
+}

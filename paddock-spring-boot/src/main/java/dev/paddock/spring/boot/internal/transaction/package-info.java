@@ -1,0 +1,20 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/**
+ * The state that belongs to the calling thread and its transaction.
+ *
+ * <ul>
+ *   <li>{@code CacheTransaction} holds the work that waits for a commit, and {@code
+ *       CommitRevocations} revokes leases at the commit.
+ *   <li>Caches reach the outbox through {@code OutboxRecorder}, {@code OutboxDeliveries} and {@code
+ *       ValueCheck}.
+ *   <li>{@code WriteIntent} and {@code CallLocal} carry a call past the application's cache
+ *       decorators.
+ * </ul>
+ */
+@NullMarked
+package dev.paddock.spring.boot.internal.transaction;
+
+import org.jspecify.annotations.NullMarked;
