@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,6 +14,8 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Refreshes;
@@ -38,14 +41,25 @@ final class LayersTest {
   /** What each package may use besides itself, {@link #SHARED} and {@link #SETTINGS}. */
   private static final Map<String, List<String>> BELOW =
       Map.ofEntries(
-          Map.entry("actuator", List.of("outbox", "intercept", "writer", "engine")),
+          Map.entry("actuator", List.of("outbox", "intercept", "adoption", "engine")),
           Map.entry("aot", List.of("manager", "load", "connection")),
-          Map.entry("outbox", List.of("intercept", "writer", "engine", "manager", "connection")),
+          Map.entry(
+              "outbox",
+              List.of("intercept", "adoption", "writer", "engine", "manager", "connection")),
           Map.entry(
               "intercept",
-              List.of("foreign", "template", "writer", "engine", "manager", "load", "connection")),
-          Map.entry("foreign", List.of("writer", "engine", "load", "connection")),
-          Map.entry("template", List.of("writer", "engine", "load", "connection")),
+              List.of(
+                  "foreign",
+                  "template",
+                  "adoption",
+                  "writer",
+                  "engine",
+                  "manager",
+                  "load",
+                  "connection")),
+          Map.entry("foreign", List.of("adoption", "writer", "engine", "load", "connection")),
+          Map.entry("template", List.of("adoption", "writer", "engine", "load", "connection")),
+          Map.entry("adoption", List.of("writer", "engine", "connection")),
           Map.entry("writer", List.of("engine", "load", "connection")),
           Map.entry("engine", List.of("connection")),
           Map.entry("manager", List.of("load", "value")),
@@ -94,6 +108,28 @@ final class LayersTest {
     assertThat(internal.stream().flatMap(type -> type.getDirectDependenciesFromSelf().stream()))
         .filteredOn(use -> !mayUse(use.getOriginClass(), use.getTargetClass()))
         .isEmpty();
+  }
+
+  @Test
+  void writerAndAdoption_haveNoClassCycles() {
+    SliceAssignment files =
+        new SliceAssignment() {
+          @Override
+          public SliceIdentifier getIdentifierOf(JavaClass type) {
+            return Set.of(INTERNAL + ".writer", INTERNAL + ".adoption")
+                    .contains(type.getPackageName())
+                ? SliceIdentifier.of(
+                    type.getBaseComponentType().getName().replaceFirst("\\$.*", ""))
+                : SliceIdentifier.ignore();
+          }
+
+          @Override
+          public String getDescription() {
+            return "top-level classes with their nested classes";
+          }
+        };
+
+    slices().assignedFrom(files).should().beFreeOfCycles().check(MAIN);
   }
 
   @Test
@@ -161,6 +197,7 @@ final class LayersTest {
             INTERNAL + ".transaction",
             INTERNAL + ".engine",
             INTERNAL + ".writer",
+            INTERNAL + ".adoption",
             INTERNAL + ".foreign",
             INTERNAL + ".template",
             INTERNAL + ".intercept",

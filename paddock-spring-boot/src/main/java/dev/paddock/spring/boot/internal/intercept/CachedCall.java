@@ -14,6 +14,7 @@ import dev.paddock.internal.client.ClaimLoop;
 import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.spring.boot.internal.ResultKind;
 import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.foreign.ForeignCache;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.load.Caller;
@@ -217,12 +218,14 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       return false;
     }
     Object value = hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit;
-    DueHit due =
-        DueHit.of(read.observed.reply(), method, inTransaction, read.cache, read.key, value);
-    if (due != null) {
-      refresh = new Refresh(read, due);
+    WriterRead.Reply reply = read.observed.reply();
+    if (reply == null || !DueHit.isDue(reply, method, inTransaction)) {
+      return false;
     }
-    return due != null;
+    DueHit due =
+        new DueHit(reply, value, () -> CacheExpiry.of(reply.read(), read.cache, read.key, value));
+    refresh = new Refresh(read, due);
+    return true;
   }
 
   private void addAdopted() {
@@ -331,10 +334,6 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
       targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, uncached));
       return;
     }
-    // Another thread would read a custom writer's values without the caller's context.
-    if (!miss.read().writer().isDirect() && ResultKind.of(method) != ResultKind.BLOCKING) {
-      return;
-    }
     Function<byte[], Cache.@Nullable ValueWrapper> decoder =
         bytes ->
             context()
@@ -345,8 +344,11 @@ public final class CachedCall implements CacheOperationInvoker, Caller.Source {
                             .<Cache.@Nullable ValueWrapper>during(
                                 () -> interceptor.read(read.cache, read.key)));
     if (!miss.read().writer().isDirect()) {
-      ProtectedEntry indirect = new CustomWriterEntry(miss, decoder);
-      targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, indirect));
+      // Another thread would read a custom writer's values without the caller's context.
+      if (ResultKind.of(method) == ResultKind.BLOCKING) {
+        ProtectedEntry indirect = new CustomWriterEntry(miss, decoder);
+        targets.add(new MethodLoad.Target(read.operation, read.cache, read.key, indirect));
+      }
       return;
     }
     AdoptedEntry entry =

@@ -11,7 +11,6 @@ import dev.paddock.internal.client.AppKey;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.cache.Cache;
 
 /**
  * A hit whose caller tries to refresh the value early.
@@ -21,20 +20,9 @@ import org.springframework.cache.Cache;
 public record DueHit(
     WriterRead.Reply reply, @Nullable Object value, Supplier<@Nullable Duration> timeToLive) {
 
-  /** Counts the hit of an annotated method. Returns null unless it is due. */
-  public static @Nullable DueHit of(
-      WriterRead.@Nullable Reply reply,
-      Object method,
-      boolean inTransaction,
-      Cache cache,
-      Object key,
-      @Nullable Object value) {
-    return reply != null && isDue(reply, method, inTransaction)
-        ? new DueHit(reply, value, () -> CacheExpiry.of(reply.read(), cache, key, value))
-        : null;
-  }
-
-  static boolean isDue(WriterRead.Reply reply, @Nullable Object method, boolean inTransaction) {
+  /** Counts a hit, and returns whether its caller should refresh the value. */
+  public static boolean isDue(
+      WriterRead.Reply reply, @Nullable Object method, boolean inTransaction) {
     Refreshes refreshes = reply.read().refreshes();
     return refreshes != null
         && reply.state() == WriterRead.State.ANSWERED

@@ -18,13 +18,15 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /** The adopted writers of one connection factory. */
 public final class StoreWriters {
 
-  volatile WriteDecorator decorator = WriteDecorator.NONE;
-  final AtomicBoolean warned = new AtomicBoolean();
+  private volatile WriteDecorator decorator = WriteDecorator.NONE;
+  private final WriterBinding.Shared shared;
   private final AdoptedStore store;
 
   /** Weak, because applications may create managers on demand. */
@@ -35,18 +37,31 @@ public final class StoreWriters {
 
   private StoreWriters(AdoptedStore store) {
     this.store = store;
+    this.shared = new WriterBinding.Shared(store, () -> decorator.recorder(), new AtomicBoolean());
   }
 
   public static StoreWriters of(AdoptedStore store) {
     return store.stateOf(StoreWriters.class, StoreWriters::new);
   }
 
-  void register(WriterBinding writer) {
+  /** Adds one of the application's writers. */
+  WriterBinding bind(RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
+    WriterBinding writer = WriterBinding.of(target, shared, prefixes);
     if (writer.isDirect()) {
       standard = writer;
     } else {
       custom.add(writer);
     }
+    return writer;
+  }
+
+  WriteDecorator outbox() {
+    return decorator;
+  }
+
+  /** Whether an outbox records the writes to this store. */
+  public boolean hasOutbox() {
+    return decorator.isRecording();
   }
 
   /** An outbox cannot move to another store, so this one stays, and stops sharing loads. */

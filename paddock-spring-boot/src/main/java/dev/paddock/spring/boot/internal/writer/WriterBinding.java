@@ -4,7 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.Circuit;
+import dev.paddock.internal.claim.Refreshes;
 import dev.paddock.internal.client.Placement;
 import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.internal.Logs;
@@ -12,12 +13,13 @@ import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.cache.CacheManager;
 import org.springframework.data.redis.cache.CacheStatisticsCollector;
-import org.springframework.data.redis.cache.RedisCache;
-import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**
@@ -27,52 +29,45 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  * adopted <em>indirectly</em>: the engine coordinates loads under a key of its own, and values only
  * ever pass through the application's writer.
  */
-public final class WriterBinding {
-  private static final String INDIRECT = Placement.SIGNALLED.prefix;
-
+public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
   private final RedisCacheWriter uncounted;
   private final CacheStatisticsCollector statistics;
   private final AdoptedStore store;
-  private final StoreWriters siblings;
-  private final CacheNames names;
-  private final boolean direct;
+  private final Shared shared;
+  private final Placement placement;
+  private final Function<String, @Nullable String> prefixes;
   private final boolean background;
   private final int scanBatchSize;
 
-  /** The cache or manager in which the writer was found. */
-  private final Object owner;
+  /** What the writers of one connection factory have in common. */
+  record Shared(
+      AdoptedStore store, Supplier<OutboxRecorder> recorder, AtomicBoolean warnedOfRevocation) {}
 
-  WriterBinding(RedisCacheWriter target, AdoptedStore store, Object owner, CacheNames names) {
+  /** Chooses whether a writer is adopted directly or indirectly. */
+  static WriterBinding of(
+      RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
+    return SpringInternals.isDefault(target) && shared.store().route().isPlain()
+        ? new Direct(target, shared, prefixes)
+        : new Indirect(target, shared, prefixes);
+  }
+
+  private WriterBinding(
+      RedisCacheWriter target,
+      Shared shared,
+      Function<String, @Nullable String> prefixes,
+      Placement placement) {
     boolean standard = SpringInternals.isDefault(target);
     this.target = target;
     this.uncounted =
         standard ? target.withStatisticsCollector(CacheStatisticsCollector.none()) : target;
     this.statistics = SpringInternals.statistics(target);
-    this.store = store;
-    this.siblings = StoreWriters.of(store);
-    this.direct = standard && store.route().isPlain();
+    this.store = shared.store();
+    this.shared = shared;
+    this.placement = placement;
+    this.prefixes = prefixes;
     this.background = SpringInternals.writesInBackground(target);
     this.scanBatchSize = SpringInternals.scanBatchSize(target);
-    this.owner = owner;
-    this.names = names;
-    if (!direct) {
-      store.route().expectSignalledLoads();
-      Capabilities.missing(RedisCacheWriter.class, "remove", "clean")
-          .ifPresent(
-              reason -> {
-                throw new IllegalStateException(reason);
-              });
-    }
-  }
-
-  /** Returns a cache, or null if it is to work as it does without Paddock. */
-  @Nullable AdoptedCache cache(String name) {
-    String configured = names.configuredName(name);
-    AdoptedCache cache = store.cache(configured);
-    return cache == null || configured.equals(name)
-        ? cache
-        : new AdoptedCache(name, cache.engine(), cache.options());
   }
 
   RedisCacheWriter target() {
@@ -93,7 +88,7 @@ public final class WriterBinding {
   }
 
   void warnOfFailedRevocation() {
-    if (!siblings.warned.getAndSet(true)) {
+    if (!shared.warnedOfRevocation().getAndSet(true)) {
       Logs.of(WriterBinding.class)
           .warn(
               "Paddock could not revoke a lease. Its shard may be down, or a custom connection factory"
@@ -102,8 +97,8 @@ public final class WriterBinding {
     }
   }
 
-  WriteDecorator outbox() {
-    return siblings.decorator;
+  OutboxRecorder recorder() {
+    return shared.recorder().get();
   }
 
   FactoryRoute route() {
@@ -111,7 +106,7 @@ public final class WriterBinding {
   }
 
   public boolean isDirect() {
-    return direct;
+    return placement == Placement.DIRECT;
   }
 
   boolean targetWritesInBackground() {
@@ -119,9 +114,16 @@ public final class WriterBinding {
   }
 
   /** Whether Paddock sends the writes that the application does not wait for. */
-  boolean isBackground() {
-    return background && direct;
-  }
+  abstract boolean isBackground();
+
+  /** Whether a revocation is sure to reach the same server as the write that follows it. */
+  abstract boolean revokesOnSameServer();
+
+  /** Returns null unless the cache's values are refreshed early. */
+  abstract @Nullable Refreshes refreshes(AdoptedCache cache);
+
+  /** Returns the circuit breaker of a key's server, or null if that server is not known. */
+  abstract @Nullable Circuit circuit(AdoptedCache cache, byte[] key);
 
   int scanBatchSize() {
     return scanBatchSize;
@@ -129,31 +131,75 @@ public final class WriterBinding {
 
   /** Returns the engine's key, or key pattern, for one of the application's. */
   byte[] engineKey(byte[] key) {
-    return (direct ? Placement.DIRECT : Placement.SIGNALLED).engineKey(key);
+    return placement.engineKey(key);
   }
 
   byte[] applicationKey(byte[] engineKey) {
-    return Arrays.copyOfRange(engineKey, direct ? 0 : INDIRECT.length(), engineKey.length);
-  }
-
-  Deleter deleter(String name) {
-    return direct
-        ? new FactoryDeleter(this, name, count -> {})
-        : new CustomWriterDeleter(this, name);
+    return Arrays.copyOfRange(engineKey, placement.prefix.length(), engineKey.length);
   }
 
   /** Returns the prefix of a cache's engine keys, or null if it has none or it is not known. */
   @Nullable String prefix(String name) {
-    try {
-      return new CacheGraph(owner instanceof CacheManager manager ? manager.getCache(name) : owner)
-          .all(RedisCache.class)
-          .map(RedisCache::getCacheConfiguration)
-          .filter(RedisCacheConfiguration::usePrefix)
-          .findAny()
-          .map(configuration -> (direct ? "" : INDIRECT) + configuration.getKeyPrefixFor(name))
-          .orElse(null);
-    } catch (RuntimeException e) {
-      // A computed prefix may need the context of a request.
+    String prefix = prefixes.apply(name);
+    return prefix == null ? null : placement.prefix + prefix;
+  }
+
+  /** Spring's own writer on a plain connection factory. The engine reads and writes its values. */
+  private static final class Direct extends WriterBinding {
+    Direct(RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
+      super(target, shared, prefixes, Placement.DIRECT);
+    }
+
+    @Override
+    boolean isBackground() {
+      return targetWritesInBackground();
+    }
+
+    @Override
+    boolean revokesOnSameServer() {
+      return true;
+    }
+
+    @Override
+    @Nullable Refreshes refreshes(AdoptedCache cache) {
+      return cache.coordinator().refreshes();
+    }
+
+    @Override
+    Circuit circuit(AdoptedCache cache, byte[] key) {
+      return cache.coordinator().circuit(key, store().shardOf(key));
+    }
+  }
+
+  /** A custom writer or factory. The engine knows neither the server nor the TTL of its values. */
+  private static final class Indirect extends WriterBinding {
+    Indirect(RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
+      super(target, shared, prefixes, Placement.SIGNALLED);
+      route().expectSignalledLoads();
+      Capabilities.missing(RedisCacheWriter.class, "remove", "clean")
+          .ifPresent(
+              reason -> {
+                throw new IllegalStateException(reason);
+              });
+    }
+
+    @Override
+    boolean isBackground() {
+      return false;
+    }
+
+    @Override
+    boolean revokesOnSameServer() {
+      return route().isPlain() && route().server().joinsSlots();
+    }
+
+    @Override
+    @Nullable Refreshes refreshes(AdoptedCache cache) {
+      return null;
+    }
+
+    @Override
+    @Nullable Circuit circuit(AdoptedCache cache, byte[] key) {
       return null;
     }
   }

@@ -3,17 +3,22 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * Adopts a {@code RedisCacheManager} by intercepting its cache writer.
+ * What one read or write of an adopted cache does. Each class uses only classes that are listed
+ * after it.
  *
- * <ul>
- *   <li>{@code Adoption}, {@code CacheGraph} and {@code BootManagers} find the writers, and {@code
- *       AdoptedWriter} intercepts them. {@code CacheNames} follows renamed caches.
- *   <li>A {@code WriterKey} reads, and reports a miss as an {@code AdoptedEntry} or {@code
- *       CustomWriterEntry}. A hit that needs an early refresh is a {@code DueHit}. A {@code
- *       BypassedKey} reads while protection is off.
- *   <li>{@code AdoptedWrites} passes puts, evictions and clears to core, and {@code FactoryDeleter}
- *       deletes keys.
- * </ul>
+ * <ol>
+ *   <li>{@code WriterCalls} receives the calls of a cache writer.
+ *   <li>{@code ProtectedRead} serves reads, or {@code UnprotectedKey} while protection is off.
+ *       {@code InterceptedWrites} serves puts, evictions and clears.
+ *   <li>A miss becomes an {@code AdoptedEntry} or a {@code CustomWriterEntry}, and a hit that needs
+ *       an early refresh becomes a {@code DueHit}. {@code WriterRead} reports the lookup to the
+ *       interceptor.
+ *   <li>{@code StoreWriters} has the writers of one connection factory, and the outbox's {@code
+ *       WriteDecorator}.
+ *   <li>{@code AdoptedPut} and {@code AdoptedWrites} send writes through the engine. {@code
+ *       ProbingDeleter}, {@code CustomWriterDeleter} and {@code FactoryDeleter} delete keys.
+ *   <li>{@code WriterKey} is one key, and {@code WriterBinding} is one writer with its engine.
+ * </ol>
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.writer;

@@ -2,11 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.writer;
+package dev.paddock.spring.boot.internal.adoption;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
+import dev.paddock.spring.boot.internal.writer.WriterKey;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.HashMap;
@@ -29,18 +29,9 @@ public final class CacheExpiry {
 
   private CacheExpiry() {}
 
-  /** Applies {@code time-to-live} and {@code jitter} to the arguments of a writer's method. */
-  static void adjust(AdoptedCache cache, byte[] key, String method, @Nullable Object[] args) {
-    boolean reads = method.equals("get") || method.equals("retrieve");
-    if (args.length >= 4) {
-      args[3] = cache.timeToLive(key, (Duration) args[3]);
-    } else if (reads && args.length == 3 && args[2] instanceof Duration timeToIdle) {
-      args[2] = cache.timeToLive(key, timeToIdle);
-    }
-  }
-
   /** The TTL with which a cache would store a value now; null if it is not known or has none. */
-  static @Nullable Duration of(WriterKey read, Cache cache, Object key, @Nullable Object value) {
+  public static @Nullable Duration of(
+      WriterKey read, Cache cache, Object key, @Nullable Object value) {
     RedisCache redis = behind(cache, read.cache().name());
     if (redis == null || idles(redis.getCacheConfiguration())) {
       return null;

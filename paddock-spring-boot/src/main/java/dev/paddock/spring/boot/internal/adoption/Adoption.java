@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.writer;
+package dev.paddock.spring.boot.internal.adoption;
 
 import static java.util.Objects.requireNonNull;
 
@@ -18,6 +18,8 @@ import dev.paddock.spring.boot.internal.connection.Interception;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.writer.StoreWriters;
+import dev.paddock.spring.boot.internal.writer.WriterCalls;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +33,9 @@ import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -167,14 +172,32 @@ public final class Adoption implements AutoCloseable {
     return store;
   }
 
-  private WriterBinding bind(RedisCacheWriter writer, Object owner, AdoptedStore store) {
-    WriterBinding binding = new WriterBinding(writer, store, owner, names);
-    StoreWriters.of(store).register(binding);
-    return binding;
+  private WriterCalls bind(RedisCacheWriter writer, Object owner, AdoptedStore store) {
+    return new WriterCalls(writer, store, names::configuredName, name -> keyPrefix(owner, name));
+  }
+
+  /**
+   * Returns the prefix of a cache's keys, or null if it has none or it is not known.
+   *
+   * @param owner the cache or manager in which the writer was found
+   */
+  private static @Nullable String keyPrefix(Object owner, String name) {
+    try {
+      return new CacheGraph(owner instanceof CacheManager manager ? manager.getCache(name) : owner)
+          .all(RedisCache.class)
+          .map(RedisCache::getCacheConfiguration)
+          .filter(RedisCacheConfiguration::usePrefix)
+          .findAny()
+          .map(configuration -> String.valueOf(configuration.getKeyPrefixFor(name)))
+          .orElse(null);
+    } catch (RuntimeException e) {
+      // A computed prefix may need the context of a request.
+      return null;
+    }
   }
 
   /** Returns null while the writer has to work as it does without Paddock. */
-  private @Nullable WriterBinding bindAgain(RedisCacheWriter writer, Object owner) {
+  private @Nullable WriterCalls bindAgain(RedisCacheWriter writer, Object owner) {
     RedisConnectionFactory factory = factoryOf(writer);
     AdoptedStore known = known(factory);
     if (closed || FactoryStores.isStopped(factory) || (known != null && known.isClosed())) {
@@ -202,7 +225,7 @@ public final class Adoption implements AutoCloseable {
   private void closeStoppedStores() {
     for (AdoptedStore store : stores()) {
       if (FactoryStores.isStopped(store.factory())
-          && !StoreWriters.of(store).decorator.isRecording()
+          && !StoreWriters.of(store).hasOutbox()
           && stores.remove(store.factory(), store)) {
         store.close();
       }

@@ -23,8 +23,12 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /** One key of a cache whose protection is off. It measures what the application's writer does. */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
-record BypassedKey(
-    WriterBinding writer, AdoptedCache cache, byte[] key, @Nullable Observation observation) {
+record UnprotectedKey(
+    WriterBinding writer,
+    AdoptedCache cache,
+    byte[] key,
+    StoreWriters siblings,
+    @Nullable Observation observation) {
   /** Serves the writer's {@code get} and {@code retrieve}. */
   @Nullable Object read(MethodInvocation call) throws Throwable {
     OutboxDeliveries.await();
@@ -33,7 +37,7 @@ record BypassedKey(
     if (lookup != null) {
       lookup.onBypass(key, loads ? null : observation);
     }
-    if (loads && (writer.outbox().isRecording() || (observation != null && !mayLock(call)))) {
+    if (loads && (siblings.hasOutbox() || (observation != null && !mayLock(call)))) {
       return getThenLoad(call.getArguments());
     }
     if (observation == null) {
@@ -109,7 +113,8 @@ record BypassedKey(
     WriteIntent.FILL.run(
         () -> {
           try {
-            new AdoptedWrites(writer, cache).put(key, value, ttl, () -> store(value, ttl));
+            new InterceptedWrites(writer, cache, siblings)
+                .put(key, value, ttl, () -> store(value, ttl));
           } catch (Throwable e) {
             throw SharedLoad.unchecked(e);
           }

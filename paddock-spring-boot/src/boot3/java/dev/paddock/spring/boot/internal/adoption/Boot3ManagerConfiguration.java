@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.writer;
+package dev.paddock.spring.boot.internal.adoption;
 
 import dev.paddock.spring.boot.PaddockProperties;
 import org.springframework.boot.autoconfigure.cache.RedisCacheManagerBuilderCustomizer;

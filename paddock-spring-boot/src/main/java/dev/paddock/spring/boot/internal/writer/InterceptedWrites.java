@@ -1,0 +1,172 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.claim.Writes.Change;
+import dev.paddock.internal.claim.Writes.Command;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.load.ExpectedPut;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the application's puts, evictions and clears. It reports each to the outbox, and decides
+ * whether it goes through {@link AdoptedWrites} or straight to the application's writer.
+ */
+final class InterceptedWrites {
+  private final WriterBinding writer;
+  private final AdoptedCache cache;
+  private final StoreWriters siblings;
+  private final AdoptedWrites writes;
+
+  InterceptedWrites(WriterBinding writer, AdoptedCache cache, StoreWriters siblings) {
+    this.writer = writer;
+    this.cache = cache;
+    this.siblings = siblings;
+    this.writes = new AdoptedWrites(writer, cache);
+  }
+
+  /** Revokes leases at the commit, which waits for that only if the eviction has waited too. */
+  private record Commit(AdoptedWrites writes, StoreWriters siblings, boolean waits)
+      implements CommitRevocations.Target {
+    @Override
+    public Writes.@Nullable Pending fence(Collection<KeyRange> ranges) {
+      Writes.Pending fence =
+          writes.cache().writes().fence(ranges, writes.deleter(), ExpectedPut.ownGrants());
+      // With the outbox, the commit must not wait for Redis while it holds its connection.
+      return waits && !siblings.hasOutbox() ? fence : null;
+    }
+  }
+
+  @Nullable Object put(byte[] key, byte[] value, @Nullable Duration ttl, Command<Throwable> own)
+      throws Throwable {
+    AdoptedPut put = new AdoptedPut(writes, key, value, ttl, own);
+    Bypass bypass = unprotectedPut(key);
+    if (bypass == null) {
+      siblings.outbox().put(put);
+    } else if (!put.endsLoad()) {
+      if (bypass.revokes() && !put.isFill()) {
+        Change change = put.change();
+        if (change.revokes()) {
+          cache.writes().fence(change);
+        } else {
+          cache.writes().detach(change.range());
+        }
+      }
+      own.send();
+    }
+    return null;
+  }
+
+  @Nullable Object putIfAbsent(byte[] key, MethodInvocation call) throws Throwable {
+    if (unprotectedPut(key) != null) {
+      return call.proceed();
+    }
+    return siblings
+        .outbox()
+        .putIfAbsent(
+            writes,
+            key,
+            (byte[]) requireNonNull(call.getArguments()[2]),
+            () -> {
+              if (!new WriterKey(writer, cache, key).settle()) {
+                // The old value must not be the answer, so a failed delete throws.
+                writes.deleteNow(KeyRange.key(key));
+              }
+              return call.proceed();
+            });
+  }
+
+  @Nullable Object evict(KeyRange range, MethodInvocation call) throws Throwable {
+    Bypass bypass = unprotectedWrite(range);
+    if (bypass != null) {
+      if (bypass.revokes()) {
+        CommitRevocations.inBackground(
+            new Commit(writes, siblings, false), List.of(writes.inEngine(range)));
+      }
+      return call.proceed();
+    }
+    siblings.outbox().beforeEviction(writes, range);
+    if (WriteIntent.current() == WriteIntent.RECORD) {
+      return nothing(call);
+    }
+    boolean reports = call.getMethod().getReturnType() != void.class;
+    boolean waits = reports || !writes.isBackground();
+    boolean directKey = writer.isDirect() && !range.isPattern();
+    Object result = null;
+    if (!waits) {
+      Deleter counting =
+          new FactoryDeleter(
+              writer, cache.name(), count -> writer.statistics().incDeletesBy(cache.name(), count));
+      writes.inBackground(() -> cache.writes().evict(writes.change(range, null, counting)));
+      count(range);
+    } else if (directKey && !reports) {
+      writes.run(writes.change(range, null, writes.deleter()), null);
+      count(range);
+    } else if (directKey && mayProbe(range)) {
+      ProbingDeleter probe = new ProbingDeleter(writer, cache.name(), range.bytes());
+      result =
+          writes.run(
+              writes.change(range, null, probe),
+              () -> probe.foundNothing ? count(range) : call.proceed());
+    } else {
+      result = writes.run(writes.change(range, null, writes.deleter()), call::proceed);
+    }
+    CommitRevocations.add(new Commit(writes, siblings, waits), writes.inEngine(range));
+    return result == null ? nothing(call) : result;
+  }
+
+  /**
+   * Returns null unless a write goes straight to the application's writer. It must not overtake an
+   * earlier put, and the outbox depends on the order of writes.
+   */
+  private @Nullable Bypass unprotectedWrite(KeyRange range) {
+    Bypass bypass = cache.bypass();
+    return bypass == null
+            || siblings.hasOutbox()
+            || cache.writes().hasBackgroundPut(writes.inEngine(range))
+        ? null
+        : bypass;
+  }
+
+  private @Nullable Bypass unprotectedPut(byte[] key) {
+    Bypass bypass = unprotectedWrite(KeyRange.key(key));
+    return bypass == null || cache.writes().mayChange(writes.inEngine(KeyRange.key(key)))
+        ? null
+        : bypass;
+  }
+
+  /** A write of this process that is still on its way could land after the probe. */
+  private boolean mayProbe(KeyRange range) {
+    return CacheTransaction.isActive()
+        && writer.store().readsOnePrimary()
+        && cache.writes().pending(range.bytes()) == null;
+  }
+
+  /** Counts an eviction that has not passed through the application's writer. */
+  private @Nullable Object count(KeyRange range) {
+    if (!range.isPattern()) {
+      writer.statistics().incDeletes(cache.name());
+    }
+    return null;
+  }
+
+  /** Returns the result of an eviction that has removed nothing. */
+  static @Nullable Object nothing(MethodInvocation call) {
+    return call.getMethod().getReturnType() == boolean.class ? false : null;
+  }
+}

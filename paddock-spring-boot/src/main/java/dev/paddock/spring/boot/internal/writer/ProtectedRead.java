@@ -1,0 +1,232 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.springframework.transaction.support.TransactionSynchronizationManager.isActualTransactionActive;
+
+import dev.paddock.FillTimeoutException;
+import dev.paddock.LoadFailedException;
+import dev.paddock.PaddockInterruptedException;
+import dev.paddock.TooManyLoadsException;
+import dev.paddock.internal.claim.Writes;
+import dev.paddock.internal.client.ClaimLoop;
+import dev.paddock.internal.client.OpenLoad;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.GuardedRead;
+import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.ExpectedPut;
+import dev.paddock.spring.boot.internal.load.ProtectedEntry;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.load.UnsharedEntry;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.writer.WriterRead.State;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache.ValueRetrievalException;
+import org.springframework.cache.support.SimpleValueWrapper;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+
+/**
+ * Serves one read of a protected cache. It sends the application's own command, which is usually
+ * the only one, and reports the reply to the {@link WriterRead} that observes the lookup.
+ */
+final class ProtectedRead {
+  private final WriterBinding writer;
+  private final AdoptedCache cache;
+  private final byte[] key;
+  private final StoreWriters siblings;
+  private final WriterKey access;
+
+  ProtectedRead(WriterBinding writer, AdoptedCache cache, byte[] key, StoreWriters siblings) {
+    this.writer = writer;
+    this.cache = cache;
+    this.key = key;
+    this.siblings = siblings;
+    this.access = new WriterKey(writer, cache, key);
+  }
+
+  /** A refresh that reads its own key must miss, or it would store the old value again. */
+  private boolean isInsideRefresh() {
+    return OpenLoad.isRefreshing(access::id);
+  }
+
+  private @Nullable WriterRead observer() {
+    OutboxDeliveries.await();
+    WriterRead read = WriterRead.current();
+    if (read != null) {
+      read.onAsked(cache);
+    }
+    return read;
+  }
+
+  byte @Nullable [] get(MethodInvocation call) {
+    WriterRead read = observer();
+    byte[] replayed = read == null ? null : read.onRead(key);
+    if (replayed != null) {
+      return replayed;
+    }
+    if (isInsideRefresh()) {
+      return onReply(read, reply(null, true));
+    }
+    return onReply(read, guarded(read, false).get(() -> read(() -> (byte[]) invoke(call))));
+  }
+
+  private WriterRead.Reply read(Supplier<byte @Nullable []> command) {
+    boolean trusted = access.settle();
+    return reply(command.get(), trusted);
+  }
+
+  private WriterRead.Reply reply(byte @Nullable [] value, boolean trusted) {
+    return new WriterRead.Reply(access, value, trusted ? State.ANSWERED : State.UNTRUSTED);
+  }
+
+  private GuardedRead guarded(@Nullable WriterRead read, boolean sync) {
+    return new GuardedRead(
+        cache.coordinator(),
+        access.circuit(),
+        false,
+        writer.route(),
+        key,
+        () -> {
+          if (read != null) {
+            WriterRead.Reply failed = new WriterRead.Reply(access, null, State.FAILED);
+            if (sync) {
+              read.onSynchronized(failed);
+            } else {
+              read.onReply(failed);
+            }
+          }
+        });
+  }
+
+  CompletableFuture<?> retrieve(MethodInvocation call) {
+    WriterRead read = observer();
+    byte[] replayed = read == null ? null : read.onRead(key);
+    if (replayed != null) {
+      return completedFuture(replayed);
+    }
+    if (isInsideRefresh()) {
+      return CompletableFuture.<byte @Nullable []>completedFuture(onReply(read, reply(null, true)));
+    }
+    return guarded(read, false).retrieve(() -> retrieve(read, call));
+  }
+
+  private CompletableFuture<?> retrieve(@Nullable WriterRead read, MethodInvocation call) {
+    Writes.Pending pending = cache.writes().pending(writer.engineKey(key));
+    // A custom writer may depend on the caller's thread, so its read cannot wait.
+    if (pending == null || !writer.isDirect()) {
+      return retrieve(read, call, pending == null);
+    }
+    return access
+        .retrieveAgain()
+        .thenCompose(probed -> pending.settled())
+        .thenCompose(trusted -> retrieve(read, call, trusted));
+  }
+
+  private CompletableFuture<?> retrieve(
+      @Nullable WriterRead read, MethodInvocation call, boolean trusted) {
+    return ((CompletableFuture<?>) requireNonNull(invoke(call)))
+        .thenApply(value -> onReply(read, reply((byte[]) value, trusted)));
+  }
+
+  private static @Nullable Object invoke(MethodInvocation call) {
+    try {
+      return call.proceed();
+    } catch (Throwable e) {
+      throw SharedLoad.unchecked(e);
+    }
+  }
+
+  /** An untrusted value is a miss. */
+  private byte @Nullable [] onReply(@Nullable WriterRead read, WriterRead.Reply reply) {
+    byte[] value = reply.state() == State.ANSWERED ? reply.value() : null;
+    cache.coordinator().onRead(key, value != null);
+    if (read != null) {
+      read.onReply(reply);
+    }
+    return value;
+  }
+
+  /** Serves {@code sync = true} and {@code Cache.get(key, Callable)}. */
+  byte @Nullable [] getOrLoad(Supplier<byte[]> loader, @Nullable Duration ttl, boolean timeToIdle) {
+    WriterRead read = observer();
+    WriterRead.Reply miss = read == null ? null : read.takeRejected(key);
+    DueHit due = null;
+    if (miss != null) {
+      miss.onLoad();
+    } else if (isInsideRefresh()) {
+      miss = reply(null, true);
+    } else {
+      RedisCacheWriter target = writer.target();
+      Supplier<byte @Nullable []> command =
+          () -> timeToIdle ? target.get(cache.name(), key, ttl) : target.get(cache.name(), key);
+      miss = guarded(read, true).get(() -> read(command));
+      if (onReply(null, miss) != null) {
+        if (read != null) {
+          read.onSynchronized(miss);
+        }
+        if (timeToIdle
+            || access.refreshes() == null
+            || !DueHit.isDue(
+                miss, Caller.current(loader).claimant().method(), isActualTransactionActive())) {
+          return miss.value();
+        }
+        due = new DueHit(miss, miss.value(), () -> ttl);
+      }
+    }
+    return load(miss, due, loader, ttl);
+  }
+
+  /** Loads a value that is missing or due for a refresh, or waits for another caller's load. */
+  private byte @Nullable [] load(
+      WriterRead.Reply miss,
+      @Nullable DueHit due,
+      Supplier<byte[]> loader,
+      @Nullable Duration ttl) {
+    ProtectedEntry entry =
+        !miss.isShareable()
+            ? new UnsharedEntry(cache.engine(), false)
+            : !writer.isDirect()
+                ? new CustomWriterEntry(miss, SimpleValueWrapper::new)
+                : new AdoptedEntry(
+                    miss,
+                    true,
+                    SimpleValueWrapper::new,
+                    error -> {
+                      throw error;
+                    },
+                    due);
+    SharedLoad load =
+        new SharedLoad(
+            entry,
+            Caller.current(loader),
+            OpenLoad.current(),
+            value -> true,
+            value -> {
+              byte[] bytes = (byte[]) requireNonNull(value);
+              siblings.outbox().beforeStore(new AdoptedWrites(writer, cache), key);
+              if (!ExpectedPut.fills(access.id(), bytes, ttl)) {
+                access.put(bytes, ttl, false);
+              }
+            });
+    try {
+      return (byte[]) load.get(open -> loader.get());
+    } catch (ClaimLoop.PassedOn passed) {
+      throw new ValueRetrievalException(StoreKey.of(key), loader::get, SharedLoad.passedOn(passed));
+    } catch (FillTimeoutException
+        | LoadFailedException
+        | TooManyLoadsException
+        | PaddockInterruptedException e) {
+      // A lenient error handler would answer any other exception by running the method.
+      throw new ValueRetrievalException(StoreKey.of(key), loader::get, e);
+    }
+  }
+}

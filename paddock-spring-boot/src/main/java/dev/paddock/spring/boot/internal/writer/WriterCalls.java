@@ -1,0 +1,140 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.claim.Bypass;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.transaction.WriteIntent;
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+
+/** Passes each call of an adopted cache writer to the class that serves it. */
+public final class WriterCalls {
+  private final AdoptedStore store;
+  private final StoreWriters siblings;
+  private final WriterBinding writer;
+  private final UnaryOperator<String> configuredNames;
+
+  /**
+   * Binds a writer to the engine of its connection factory.
+   *
+   * @param configuredNames returns the name under which a cache's properties are set
+   * @param prefixes returns a cache's key prefix, or null if it has none or it is not known
+   */
+  public WriterCalls(
+      RedisCacheWriter target,
+      AdoptedStore store,
+      UnaryOperator<String> configuredNames,
+      Function<String, @Nullable String> prefixes) {
+    this.store = store;
+    this.siblings = StoreWriters.of(store);
+    this.writer = siblings.bind(target, prefixes);
+    this.configuredNames = configuredNames;
+  }
+
+  public WriterBinding writer() {
+    return writer;
+  }
+
+  public boolean hasOutbox() {
+    return siblings.hasOutbox();
+  }
+
+  /** Returns a cache, or null if it is to work as it does without Paddock. */
+  public @Nullable AdoptedCache cache(String name) {
+    String configured = configuredNames.apply(name);
+    AdoptedCache cache = store.cache(configured);
+    return cache == null || configured.equals(name)
+        ? cache
+        : new AdoptedCache(name, cache.engine(), cache.options());
+  }
+
+  /**
+   * Serves a cache that has no engine. An eviction that is only meant for the outbox is skipped.
+   */
+  public static @Nullable Object passThrough(MethodInvocation call) throws Throwable {
+    boolean skipped =
+        WriteIntent.current() == WriteIntent.RECORD
+            && call.getArguments().length == 2
+            && call.getMethod().getReturnType().isPrimitive();
+    return skipped ? InterceptedWrites.nothing(call) : call.proceed();
+  }
+
+  /** Serves a method whose first arguments are a cache's name and a key or pattern. */
+  @SuppressWarnings("unchecked") // The interface declares the loader's type.
+  public @Nullable Object serve(MethodInvocation call, String name, byte[] key) throws Throwable {
+    AdoptedCache cache = cache(name);
+    if (cache == null) {
+      return passThrough(call);
+    }
+    @Nullable Object[] args = call.getArguments();
+    String method = call.getMethod().getName();
+    adjustExpiry(cache, key, method, args);
+    boolean reads = method.equals("get") || method.equals("retrieve");
+    Bypass bypass = cache.bypass();
+    if (bypass != null) {
+      UnprotectedKey unprotected =
+          new UnprotectedKey(writer, cache, key, siblings, bypass.observation());
+      WriterRead lookup = WriterRead.current();
+      if (reads && (lookup == null || !lookup.isRepeat())) {
+        return unprotected.read(call);
+      }
+      if (method.equals("store") || (method.equals("put") && isFill(lookup, key))) {
+        unprotected.checkBeforeFill();
+      }
+    }
+    if (reads && writer.route().isRepointed()) {
+      // Only an outbox keeps such a store open. Its loads may be those of another database.
+      return call.proceed();
+    }
+    return switch (method) {
+      case "get" ->
+          args.length == 5
+              ? new ProtectedRead(writer, cache, key, siblings)
+                  .getOrLoad(
+                      (Supplier<byte[]>) requireNonNull(args[2]),
+                      (Duration) args[3],
+                      Boolean.TRUE.equals(args[4]))
+              : new ProtectedRead(writer, cache, key, siblings).get(call);
+      case "retrieve" -> new ProtectedRead(writer, cache, key, siblings).retrieve(call);
+      case "put" ->
+          args.length == 4 && args[2] instanceof byte[] value
+              ? new InterceptedWrites(writer, cache, siblings)
+                  .put(key, value, (Duration) args[3], call::proceed)
+              : call.proceed();
+      case "putIfAbsent" -> new InterceptedWrites(writer, cache, siblings).putIfAbsent(key, call);
+      case "evict", "evictIfPresent", "remove" ->
+          new InterceptedWrites(writer, cache, siblings).evict(KeyRange.key(key), call);
+      case "clear", "clean", "invalidate" ->
+          new InterceptedWrites(writer, cache, siblings).evict(KeyRange.pattern(key), call);
+      default -> call.proceed();
+    };
+  }
+
+  /** An older Redis cache serves a {@code sync} method with a get and a put of its own. */
+  private static boolean isFill(@Nullable WriterRead lookup, byte[] key) {
+    return WriteIntent.current() == WriteIntent.FILL || (lookup != null && lookup.hasBypassed(key));
+  }
+
+  /** Applies {@code time-to-live} and {@code jitter} to the arguments of a writer's method. */
+  private static void adjustExpiry(
+      AdoptedCache cache, byte[] key, String method, @Nullable Object[] args) {
+    boolean reads = method.equals("get") || method.equals("retrieve");
+    if (args.length >= 4) {
+      args[3] = cache.timeToLive(key, (Duration) args[3]);
+    } else if (reads && args.length == 3 && args[2] instanceof Duration timeToIdle) {
+      args[2] = cache.timeToLive(key, timeToIdle);
+    }
+  }
+}
