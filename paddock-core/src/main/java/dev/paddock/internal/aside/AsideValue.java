@@ -47,7 +47,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   void write() {
     unlessUnserializable(
         () -> {
-          key.write(value, timeToLive);
+          key.writer().write(value, timeToLive);
           return true;
         });
   }

@@ -23,22 +23,25 @@ final class BatchDelete<V> {
 
   private final List<AsideKey<V>> keys;
   private final AsideKey<V> first;
+  private final KeyWriter<V> writer;
 
   BatchDelete(List<AsideKey<V>> keys) {
     this.keys = keys;
     this.first = keys.get(0);
+    this.writer = first.writer();
   }
 
   void run() {
     boolean replayed = first.hasEngine();
     if (replayed) {
       keys.forEach(key -> OpenLoad.onChange(key.id()));
-      replayed = !first.writesByHand(keys.stream().map(BatchDelete::range).toList(), true);
+      List<KeyRange> ranges = keys.stream().map(BatchDelete::range).toList();
+      replayed = !new AsideWrite<>(first, writer).writesByHand(ranges, true);
     }
     for (int from = 0; from < keys.size(); from += BATCH) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
       if (!replayed) {
-        first.delete(batch);
+        delete(batch);
         continue;
       }
       List<Write> writes = new ArrayList<>();
@@ -47,7 +50,7 @@ final class BatchDelete<V> {
       } catch (RuntimeException | Error e) {
         // The later batches are queued too, so that the caller waits for one timeout only.
         keys.subList(from + writes.size(), keys.size())
-            .forEach(key -> writes.add(begin(key, first.deleter())));
+            .forEach(key -> writes.add(begin(key, writer.deleter())));
         boolean queued = true;
         for (Write write : writes) {
           queued &= write.failed(e);
@@ -70,7 +73,7 @@ final class BatchDelete<V> {
           return all(writes, own ? Write::revoke : Write::remove);
         };
     try {
-      first.send(() -> first.joined(start), CompletableFuture::isDone).join();
+      first.send(() -> writer.joined(start), CompletableFuture::isDone).join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause
           ? cause
@@ -78,8 +81,12 @@ final class BatchDelete<V> {
     }
     if (own) {
       all(writes, Write::turn).join();
-      first.delete(batch);
+      delete(batch);
     }
+  }
+
+  private void delete(List<AsideKey<V>> batch) {
+    writer.delete(batch.stream().map(AsideKey::writer).toList());
   }
 
   private Write begin(AsideKey<V> key, Deleter deleter) {

@@ -7,7 +7,7 @@
  * Cache-aside on an application's own keys: a front on {@code claim}, for Java and Spring.
  *
  * <p>{@code AsideRead} reads, or {@code PlainRead} while protection is off, and {@code AsideWrite}
- * writes. Each Redis client implements {@code AsideKey}.
+ * writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.
  */
 @NullMarked
 package dev.paddock.internal.aside;

@@ -14,10 +14,13 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.Limits;
 import dev.paddock.internal.aside.AsideFront;
 import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.client.OpenLoad;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.Gateway;
 import dev.paddock.spi.PutOutcome;
@@ -146,7 +149,7 @@ public final class StoreAside<V> implements Deleter {
         ask("SCAN", pattern, () -> gateway.store().scan(pattern, leased, cursor))
             .thenCompose(
                 page ->
-                    delete(sweep.beginBatch(AsideKey.withoutOwn(requireNonNull(page).keys())))
+                    delete(sweep.beginBatch(KeyWriter.withoutOwn(requireNonNull(page).keys())))
                         .whenComplete((deleted, failure) -> sweep.endBatch())
                         .thenApply(deleted -> page))
             .whenComplete(
@@ -237,8 +240,37 @@ public final class StoreAside<V> implements Deleter {
     }
 
     @Override
+    public KeyWriter<V> writer() {
+      return new Writer(bytes, storeKey);
+    }
+
+    @Override
+    public <T extends @Nullable Object> T guarded(Supplier<T> read) {
+      try {
+        return read.get();
+      } catch (StoreException e) {
+        throw new Unavailable();
+      }
+    }
+
+    @Override
+    public Claimant claimant() {
+      return new Claimant(null, false, engine.env().nanoTime() - startNanos, false);
+    }
+  }
+
+  private final class Writer implements KeyWriter<V> {
+    private final byte[] bytes;
+    private final StoreKey storeKey;
+
+    Writer(byte[] bytes, StoreKey storeKey) {
+      this.bytes = bytes;
+      this.storeKey = storeKey;
+    }
+
+    @Override
     public void write(V value, @Nullable Duration timeToLive) {
-      byte[] payload = RawValues.payload(encode(value), timeToLive);
+      byte[] payload = RawValues.payload(codec.encode(value), timeToLive);
       StoredEntry entry =
           new StoredEntry(false, false, 0, 0, 0, StoredEntry.NO_EPOCH, 0, 0, payload);
       // The TTL that counts is in the payload.
@@ -261,8 +293,8 @@ public final class StoreAside<V> implements Deleter {
     }
 
     @Override
-    public void delete(List<AsideKey<V>> keys) {
-      await(StoreAside.this.delete(keys.stream().map(AsideKey::engineKey).toList()));
+    public void delete(List<KeyWriter<V>> keys) {
+      await(StoreAside.this.delete(keys.stream().map(each -> ((Writer) each).bytes).toList()));
     }
 
     @Override
@@ -276,17 +308,8 @@ public final class StoreAside<V> implements Deleter {
     }
 
     @Override
-    public <T extends @Nullable Object> T guarded(Supplier<T> read) {
-      try {
-        return read.get();
-      } catch (StoreException e) {
-        throw new Unavailable();
-      }
-    }
-
-    @Override
-    public Claimant claimant() {
-      return new Claimant(null, false, engine.env().nanoTime() - startNanos, false);
+    public void revokeInBackground(List<KeyRange> ranges) {
+      Coordinator.of(cache).writes().fence(ranges, deleter(), OpenLoad.grants());
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.template;
 
-import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Deleter;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
@@ -74,7 +74,7 @@ class TemplateDeleter extends KeyDeleter {
         new Sweep() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
-            return sweep.beginBatch(AsideKey.withoutOwn(found));
+            return sweep.beginBatch(KeyWriter.withoutOwn(found));
           }
 
           @Override

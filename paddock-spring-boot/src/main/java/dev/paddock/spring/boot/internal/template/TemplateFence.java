@@ -25,7 +25,7 @@ import org.springframework.data.redis.connection.RedisConnection;
 record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     implements CommitRevocations.Target {
 
-  Deleter deleter() {
+  TemplateDeleter deleter() {
     return new TemplateDeleter(store, direct);
   }
 

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.template;
 
-import dev.paddock.internal.aside.AsideKey;
+import dev.paddock.internal.aside.KeyWriter;
 import dev.paddock.internal.claim.Deleter.Sweep;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.writer.FactoryDeleter;
@@ -60,7 +60,7 @@ record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
         new Sweep() {
           @Override
           public List<byte[]> beginBatch(List<byte[]> found) {
-            return AsideKey.withoutOwn(found);
+            return KeyWriter.withoutOwn(found);
           }
         });
   }

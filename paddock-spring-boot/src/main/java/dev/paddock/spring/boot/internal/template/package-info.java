@@ -5,8 +5,8 @@
 /**
  * Cache-aside on a {@code RedisTemplate}.
  *
- * <p>{@code TemplateAsides} is the factory, {@code TemplateKey} reaches one value, and {@code
- * TemplateFence} revokes leases.
+ * <p>{@code TemplateAsides} is the factory, {@code TemplateKey} reads one value, {@code
+ * TemplateKeyWriter} changes it, and {@code TemplateFence} revokes leases.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.template;

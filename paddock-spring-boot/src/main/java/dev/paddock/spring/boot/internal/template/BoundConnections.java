@@ -1,0 +1,33 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.template;
+
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.core.RedisTemplate;
+import org.springframework.transaction.support.ResourceHolderSupport;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Finds the Redis connection that Spring has bound to the calling thread. */
+final class BoundConnections {
+  private BoundConnections() {}
+
+  /** The holder of the connection to which a session or a transaction has bound this thread. */
+  static @Nullable Object holder(RedisTemplate<?, ?> template) {
+    return TransactionSynchronizationManager.getResource(template.getRequiredConnectionFactory());
+  }
+
+  /** Whether the connection belongs to a Spring transaction that may write. */
+  static boolean isManaged(@Nullable Object holder) {
+    return isWritingTransaction()
+        && holder instanceof ResourceHolderSupport support
+        && support.isSynchronizedWithTransaction();
+  }
+
+  static boolean isWritingTransaction() {
+    return CacheTransaction.isActive()
+        && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+  }
+}

@@ -1,0 +1,115 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.template;
+
+import static dev.paddock.spring.boot.internal.template.BoundConnections.holder;
+import static dev.paddock.spring.boot.internal.template.BoundConnections.isManaged;
+import static dev.paddock.spring.boot.internal.template.BoundConnections.isWritingTransaction;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.aside.KeyWriter;
+import dev.paddock.internal.claim.Deleter;
+import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.core.RedisCallback;
+import org.springframework.data.redis.core.RedisTemplate;
+
+/**
+ * Writes and deletes one key of a template, with the same calls as hand-written code.
+ *
+ * @param bytes serializes the key, which plain commands do not need
+ * @param leases revokes the key's leases; null if Paddock is switched off
+ */
+record TemplateKeyWriter<K, V>(
+    RedisTemplate<K, V> template, K key, Supplier<byte[]> bytes, @Nullable TemplateFence leases)
+    implements KeyWriter<V> {
+  @Override
+  public void write(V value, @Nullable Duration timeToLive) {
+    OutboxDeliveries.await();
+    if (timeToLive == null) {
+      template.opsForValue().set(key, value);
+    } else {
+      template.opsForValue().set(key, value, timeToLive);
+    }
+  }
+
+  @Override
+  public void delete() {
+    template.delete(key);
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // They are of the same template.
+  public void delete(List<KeyWriter<V>> keys) {
+    template.delete(keys.stream().map(each -> ((TemplateKeyWriter<K, V>) each).key).toList());
+  }
+
+  @Override
+  public void deleteMatching() {
+    new TemplateSweep(template, bytes).run(() -> isManaged(holder(template)));
+  }
+
+  @Override
+  public Deleter deleter() {
+    return revoker().deleter();
+  }
+
+  @Override
+  public CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
+    return revoker().deleter().joined(writes);
+  }
+
+  private TemplateFence revoker() {
+    return requireNonNull(leases);
+  }
+
+  @Override
+  public void revokeInBackground(List<KeyRange> ranges) {
+    if (isWritingTransaction()) {
+      CacheTransaction.begin().onAsideChange();
+    }
+    CommitRevocations.inBackground(revoker(), ranges);
+  }
+
+  @Override
+  public boolean revokeWithoutReplay(List<KeyRange> ranges, boolean revokes) {
+    if (isWritingTransaction()) {
+      CacheTransaction.begin().onAsideChange();
+      ranges.forEach(range -> CommitRevocations.add(revoker(), range));
+    }
+    Object holder = holder(template);
+    if (holder == null && revoker().direct()) {
+      return false;
+    }
+    if (!revokes) {
+      return true;
+    }
+    if (ranges.get(0).isPattern()) {
+      revoker().fenceMatching(ranges.get(0));
+      return true;
+    }
+    RedisCallback<Boolean> isDeferred =
+        connection -> {
+          boolean deferred = connection.isPipelined() || connection.isQueueing();
+          // A transaction's commit revokes before its EXEC.
+          if (deferred && !(connection.isQueueing() && isManaged(holder))) {
+            revoker().fenceInPipeline(ranges, connection);
+          }
+          return deferred;
+        };
+    if (holder == null || !Boolean.TRUE.equals(template.execute(isDeferred, true))) {
+      revoker().fence(ranges).settled().join();
+    }
+    return true;
+  }
+}
