@@ -7,9 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.internal.claim.RawValues;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import dev.paddock.redis.internal.ScriptFiles;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -86,15 +84,7 @@ final class ScriptText {
   }
 
   private static String resource(String name) {
-    String file = name + ".lua";
-    try (InputStream in = ScriptText.class.getResourceAsStream(file)) {
-      if (in == null) {
-        throw new IllegalStateException("script " + file + " is missing from the jar");
-      }
-      return new String(in.readAllBytes(), US_ASCII);
-    } catch (IOException e) {
-      throw new UncheckedIOException("script " + file + " can't be read", e);
-    }
+    return ScriptFiles.read(name + ".lua");
   }
 
   static String sha1(byte[] bytes) {

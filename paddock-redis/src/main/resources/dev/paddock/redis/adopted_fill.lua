@@ -16,12 +16,14 @@ local grant, bytes, ttl, channels = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 local text = redis.pcall('GET', L)
 local shared = sub(V, 1, 19) == 'pdk:adopted:signal:' and type(text) == 'string'
-  and (sub(text, 51, GRANT) ~= '0000000001' or sub(text, AWAITED, AWAITED) == '1')
+  and (sub(text, SEQ.first, SEQ.last) ~= '0000000001'
+    or sub(text, AWAITED.first, AWAITED.last) == '1')
 
 -- The usual case: L still begins with this grant, nobody waits, and there is no value. The record
 -- of an early refresh is longer.
-if type(text) == 'string' and sub(text, 1, GRANT) == grant and sub(text, AWAITED, AWAITED) == '0'
-  and ttl ~= '-' and #text < 249 and not shared then
+if type(text) == 'string' and sub(text, GRANT.first, GRANT.last) == grant
+  and sub(text, AWAITED.first, AWAITED.last) == '0'
+  and ttl ~= '-' and #text < EXPIRY.last and not shared then
   local reply
   if ttl == '0' then
     reply = redis.pcall('SET', V, bytes, 'NX')
@@ -36,15 +38,17 @@ end
 
 -- rules.lua
 
-local owner, epoch, seq = sub(grant, 1, 32), sub(grant, 34, 49), number(sub(grant, 51))
+local owner, epoch = sub(grant, OWNER.first, OWNER.last), sub(grant, EPOCH.first, EPOCH.last)
+local seq = number(sub(grant, SEQ.first))
 
 local record = lease(text)
 local mine = owns(record, owner)
 
 local function free(status)
   if mine and shared and status ~= 'INVALIDATED' then
-    write('SETRANGE', L, '0', record_of(NOBODY .. ' ' .. epoch .. ' ' .. decimal(record.seq, 10),
-      NO_MILLIS, NO_MILLIS, decimal(record.hold_off, 16), '0'))
+    write('SETRANGE', L, REQUIRED.offset,
+      record_of(NOBODY .. ' ' .. epoch .. ' ' .. decimal(record.seq, 10),
+        NO_MILLIS, NO_MILLIS, decimal(record.hold_off, 16), '0'))
     tell(record, channels)
   elseif mine then
     write('DEL', L)
@@ -101,7 +105,7 @@ if not set_value(bytes, ttl) then
 end
 hint = #bytes <= HINT_MAX and epoch .. bytes or ''
 if shared or not mine then
-  write('SETRANGE', L, '146', ' ' .. redis.sha1hex(bytes) .. ' ' .. decimal(seq, 10))
+  write('SETRANGE', L, OPTIONAL.offset, ' ' .. redis.sha1hex(bytes) .. ' ' .. decimal(seq, 10))
 end
 if mine then
   return free('STORED')

@@ -12,14 +12,15 @@ local EMPTY_FIELDS = ' ---------------------------------------- 0000000000'
 
 local L, sub = KEYS[1], string.sub
 local text = redis.pcall('GET', L)
-if type(text) == 'string' and sub(text, 1, 32) == ARGV[1]
-  and sub(text, 51, 60) == '0000000001' then
-  redis.call('SETRANGE', L, '146', sub(text, 147, 266) .. sub(EMPTY_FIELDS, #text - 145) .. ' 1')
+if type(text) == 'string' and sub(text, OWNER.first, OWNER.last) == ARGV[1]
+  and sub(text, SEQ.first, SEQ.last) == '0000000001' then
+  redis.call('SETRANGE', L, OPTIONAL.offset, sub(text, OPTIONAL.first, TALLY.last)
+    .. sub(EMPTY_FIELDS, #text - REQUIRED.last + 1) .. ' 1')
   if ARGV[2] ~= '' then
-    redis.call('SETRANGE', L, '146', ' ' .. ARGV[2] .. ' 0000000000')
+    redis.call('SETRANGE', L, OPTIONAL.offset, ' ' .. ARGV[2] .. ' 0000000000')
   end
   -- An early refresh that deletes its own key still stores, as any load does.
-  redis.call('SETRANGE', L, '233', '0000000000000000')
+  redis.call('SETRANGE', L, EXPIRY.offset, '0000000000000000')
   return 'KEPT'
 end
 redis.call('DEL', L)

@@ -9,6 +9,7 @@
 -- KEYS       1 the value V, 2 its lease record L, which is also the channel of hints. Without the
 --            second, L is the last of ARGV: while a slot is on its way to another node of a cluster,
 --            the node refuses commands that name several keys of it unless all of them exist.
+-- Fields     lease_record.lua names the fields of L, such as OWNER and SEQ.
 -- Numbers    decimal digits, 16 of them for milliseconds and 10 for seqs; without leading zeros
 --            where a command takes them as they come. Formatted in halves of eight digits: whole
 --            numbers of that size look the same in every Lua.
@@ -20,9 +21,6 @@ local V, L = KEYS[1], KEYS[2] or ARGV[#ARGV]
 
 local format, sub = string.format, string.sub
 local floor = math.floor
-
--- The length of a grant, with which L begins, and where L says that somebody waits.
-local GRANT, AWAITED = 60, 113
 
 -- What the hint says: nothing, or the whole value that was stored, if it is short.
 local HINT_MAX = 4096

@@ -20,10 +20,11 @@ end
 -- First, for it is never refused under OOM, and then what follows is not either.
 write('PEXPIRE', L, plain(lasting(grace_millis)))
 if not (record.live and record.left > lease_millis) then
-  write('SETRANGE', L, '61', decimal(now + lease_millis, 16) .. ' ' .. decimal(lease_millis, 16))
+  write('SETRANGE', L, DEADLINE.offset,
+    decimal(now + lease_millis, 16) .. ' ' .. decimal(lease_millis, 16))
 end
-if ARGV[5] and sub(ARGV[5], 1, 1) == 'N' and #record.text >= 232 then
-  write('SETRANGE', L, '199', decimal(now, 16) .. ' ' .. sub(ARGV[5], 2))
+if ARGV[5] and sub(ARGV[5], 1, 1) == 'N' and #record.text >= NOTE.last then
+  write('SETRANGE', L, NOTED_AT.offset, decimal(now, 16) .. ' ' .. sub(ARGV[5], 2))
   tell(record, ARGV[6])
 end
 return answer('EXTENDED')

@@ -15,9 +15,9 @@ local text = redis.pcall('GET', L)
 
 -- The usual case: L still begins with this grant. So it is the owner's, the epoch goes on, and no
 -- later seq was given in it: whatever V holds is not newer, and need not be read.
-if type(text) == 'string' and sub(text, 1, GRANT) == grant then
+if type(text) == 'string' and sub(text, GRANT.first, GRANT.last) == grant then
   if not failed(redis.pcall('SET', V, bytes, 'PX', ttl)) and not failed(redis.pcall('DEL', L)) then
-    if sub(text, AWAITED, AWAITED) == '1' then
+    if sub(text, AWAITED.first, AWAITED.last) == '1' then
       local news = #bytes <= HINT_MAX and bytes or ''
       if channels == 'S' then
         redis.pcall('SPUBLISH', L, news)
@@ -31,7 +31,8 @@ end
 
 -- rules.lua
 
-local owner, epoch, seq = sub(grant, 1, 32), sub(grant, 34, 49), number(sub(grant, 51))
+local owner, epoch = sub(grant, OWNER.first, OWNER.last), sub(grant, EPOCH.first, EPOCH.last)
+local seq = number(sub(grant, SEQ.first))
 
 local v = stored()
 local record = lease(text)
@@ -70,7 +71,7 @@ end
 if seq > record.seq then
   -- L is older than this grant: the server went back in time. Its holder's fill must find V newer,
   -- which it does not look for while L begins with its own grant.
-  redis.pcall('SETRANGE', L, '50', decimal(seq, 10))
+  redis.pcall('SETRANGE', L, SEQ.offset, decimal(seq, 10))
 end
 tell(record, channels)
 return answer('STORED_LATE')

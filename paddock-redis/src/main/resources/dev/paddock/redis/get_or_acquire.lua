@@ -23,7 +23,8 @@ local grant, lease_digits, grace, not_after = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local found, text = redis.pcall('GET', V), redis.pcall('GET', L)
 
 -- A new epoch: half of it is the client's random bits, half the moment, to 100 seconds.
-local new_epoch = sub(grant, 42, 49) .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)
+local new_epoch = sub(grant, EPOCH.first + 8, EPOCH.last)
+  .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)
 
 -- The note and its time follow the two fields that name an adopted value.
 local bid = ARGV[10] and sub(ARGV[10], 1, 1) == 'N' and ARGV[10]
@@ -36,7 +37,7 @@ end
 -- The usual case: there is nothing, so whatever was asked the lease is granted.
 if not found and not text and now <= not_after then
   local first = ' ' .. new_epoch .. ' 0000000001'
-  local reply = redis.pcall('SET', L, sub(grant, 1, 32) .. first .. ' '
+  local reply = redis.pcall('SET', L, sub(grant, OWNER.first, OWNER.last) .. first .. ' '
     .. decimal(now + lease_digits, 16) .. ' ' .. lease_digits
     .. ' 0000000000000000 0 --------------------------------' .. no_value .. note, 'PX', grace)
   if not failed(reply) then
@@ -47,7 +48,7 @@ end
 -- rules.lua
 
 local mode, wants_degraded, seen, channels = ARGV[5], ARGV[6] == '1', ARGV[7], ARGV[8]
-local owner, adopted = sub(grant, 1, 32), ARGV[9] == 'A'
+local owner, adopted = sub(grant, OWNER.first, OWNER.last), ARGV[9] == 'A'
 
 local unreadable, value, tally = '-', '', 0
 
@@ -128,8 +129,8 @@ if record.live and not takes_over then
     if record.degraded == NOBODY and seq < SEQ_MAX then
       seq = seq + 1
       -- From the seq to the end, in one write.
-      local reply = redis.pcall('SETRANGE', L, '50',
-        decimal(seq, 10) .. sub(record.text, 61, 114) .. owner)
+      local reply = redis.pcall('SETRANGE', L, SEQ.offset,
+        decimal(seq, 10) .. sub(record.text, SEQ.last + 1, DEGRADED.first - 1) .. owner)
       if not failed(reply) then
         granted = true
       elseif not out_of_memory(reply) then
@@ -149,9 +150,10 @@ if record.live and not takes_over then
   end
   if record.awaited ~= '1' then
     -- With a stale value too: it may be too old for who asked. Refused under OOM: then they poll.
-    redis.pcall('SETRANGE', L, '112', '1')
+    redis.pcall('SETRANGE', L, AWAITED.offset, '1')
   end
-  local noted, noted_at = sub(record.text, 217, 232), number(sub(record.text, 200, 215))
+  local noted = sub(record.text, NOTE.first, NOTE.last)
+  local noted_at = number(sub(record.text, NOTED_AT.first, NOTED_AT.last))
   if bid and noted_at and #noted == 16 and number(noted) then
     unreadable = unreadable .. noted .. decimal(now > noted_at and now - noted_at or 0, 16)
   end

@@ -12,9 +12,10 @@
 local text = redis.pcall('GET', L)
 
 -- The usual case: the first grant of its epoch, with no waiter, cool-down or hold-off.
-if type(text) == 'string' and sub(text, 1, 32) == ARGV[1] and sub(text, 51, GRANT) == '0000000001'
-  and sub(text, 96, AWAITED) == '0000000000000000 0' and ARGV[2] + 0 == 0 and ARGV[5] ~= '1'
-  and not failed(redis.pcall('DEL', L)) then
+if type(text) == 'string' and sub(text, OWNER.first, OWNER.last) == ARGV[1]
+  and sub(text, SEQ.first, SEQ.last) == '0000000001'
+  and sub(text, HOLD_OFF.first, AWAITED.last) == '0000000000000000 0'
+  and ARGV[2] + 0 == 0 and ARGV[5] ~= '1' and not failed(redis.pcall('DEL', L)) then
   return 'RELEASED ' .. clock[1] .. ' ' .. clock[2]
 end
 
@@ -27,7 +28,7 @@ local record = lease(text)
 local added = ARGV[5] and sub(ARGV[5], 1, 1) == 'T' and number(sub(ARGV[5], 2))
 
 local function add_to_tally()
-  local length = #record.text < 249 and #record.text or 249
+  local length = #record.text < EXPIRY.last and #record.text or EXPIRY.last
   -- Waiters compare two tallies, so it may wrap around. If this is refused, they wait as if unaware.
   redis.pcall('SETRANGE', L, plain(length),
     tally_field(length, (tally_of(record) + added) % 1000000000000000))
@@ -49,7 +50,7 @@ end
 write('PEXPIRE', L,
   plain(lasting(grace_millis > cool_down_millis and grace_millis or cool_down_millis)))
 -- In place, so that the TTL stays.
-write('SETRANGE', L, '0',
+write('SETRANGE', L, REQUIRED.offset,
   record_of(NOBODY .. ' ' .. record.epoch .. ' ' .. decimal(record.seq, 10),
     decimal(now + cool_down_millis, 16), decimal(cool_down_millis, 16),
     decimal(record.hold_off, 16), '0'))

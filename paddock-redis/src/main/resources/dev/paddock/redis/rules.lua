@@ -154,12 +154,13 @@ end
 -- An adopted value has no header, so L names it in two appended fields: its SHA-1, and the seq of
 -- the fill that stored it (0 if it is older than the epoch). Nil if L does not name this value.
 local function adopted_seq(record, digest)
-  return sub(record.text, 148, 187) == digest and number(sub(record.text, 189, 198)) or nil
+  return sub(record.text, DIGEST.first, DIGEST.last) == digest
+    and number(sub(record.text, FILLED_BY.first, FILLED_BY.last)) or nil
 end
 
 -- When the adopted value expires that L's early refresh replaces; 0 for any other load.
 local function replaced_expiry(record)
-  return number(sub(record.text, 234, 249)) or 0
+  return number(sub(record.text, EXPIRY.first, EXPIRY.last)) or 0
 end
 
 -- For a value that is missing: whether it should still be there. Then another client has deleted
@@ -170,18 +171,18 @@ end
 
 -- What releases have added up in this epoch, so that waiters can tell how its loads have ended.
 local function tally_of(record)
-  return number(sub(record.text, 251, 266)) or 0
+  return number(sub(record.text, TALLY.first, TALLY.last)) or 0
 end
 
 -- Whether the holder has written its own key, which ends the epoch for all other loads.
 local function exclusive(record)
-  return sub(record.text, 268, 268) == '1'
+  return sub(record.text, EXCLUSIVE.first, EXCLUSIVE.last) == '1'
 end
 
 -- What follows a record of this length if it is to end with a tally: empty fields, then the tally.
 local function tally_field(length, tally)
   return sub(' ---------------------------------------- 0000000000 ---------------- ----------------'
-    .. ' 0000000000000000', length - 145) .. ' ' .. decimal(tally, 16)
+    .. ' 0000000000000000', length - REQUIRED.last + 1) .. ' ' .. decimal(tally, 16)
 end
 
 -- Must be the script's first write. False if it is refused under OOM; nothing has changed then.

@@ -6,10 +6,8 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.paddock.redis.internal.ScriptFiles;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import org.luaj.vm2.Globals;
 import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
@@ -22,14 +20,7 @@ final class LuaScripts {
   private LuaScripts() {}
 
   static String text(String name) {
-    try (InputStream in = Script.class.getResourceAsStream(name)) {
-      if (in == null) {
-        throw new AssertionError("no " + name);
-      }
-      return new String(in.readAllBytes(), US_ASCII);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return ScriptFiles.read(name);
   }
 
   /**

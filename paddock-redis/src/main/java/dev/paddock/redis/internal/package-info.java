@@ -9,6 +9,7 @@
  *   <li>{@code ConnectionPolicy} decides when to reconnect, and {@code Progress} when a command
  *       times out.
  *   <li>{@code Subscriptions} and {@code SlotSubscriptions} keep the channels and their backoff.
+ *   <li>{@code ScriptFiles} reads the Lua scripts.
  * </ul>
  *
  * <p>The shared tests are parameterized by client, in {@code dev.paddock.clients} of {@code

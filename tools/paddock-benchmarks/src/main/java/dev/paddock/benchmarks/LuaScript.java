@@ -6,6 +6,7 @@ package dev.paddock.benchmarks;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.redis.internal.ScriptFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -31,10 +32,7 @@ final class LuaScript {
 
   /** A script of Paddock, as it is sent: behind the prelude, and with the rules inside. */
   static byte[] ofPaddock(String name) {
-    String prelude = new String(resource("/dev/paddock/redis/common.lua"), UTF_8);
-    String rules = new String(resource("/dev/paddock/redis/rules.lua"), UTF_8);
-    String script = new String(resource("/dev/paddock/redis/" + name), UTF_8);
-    return bytes(prelude + script.replace("-- rules.lua\n", rules));
+    return bytes(texts("common.lua") + texts(name).replace("-- rules.lua\n", texts("rules.lua")));
   }
 
   /** A script of Redlock that tries the usual case first, as it is sent. */
@@ -48,7 +46,7 @@ final class LuaScript {
   private static String texts(String... names) {
     StringBuilder text = new StringBuilder();
     for (String name : names) {
-      text.append(new String(resource("/dev/paddock/redis/" + name), UTF_8));
+      text.append(ScriptFiles.read(name));
     }
     return text.toString();
   }

@@ -89,14 +89,14 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "RELEASE deletes a record although a process waits for its notification",
             REDIS + "release.lua",
             Worlds.CACHE,
-            "sub(text, 96, AWAITED) == '0000000000000000 0'",
-            "sub(text, 96, 111) == '0000000000000000'"),
+            "sub(text, HOLD_OFF.first, AWAITED.last) == '0000000000000000 0'",
+            "sub(text, HOLD_OFF.first, HOLD_OFF.last) == '0000000000000000'"),
         of(
             "release-deletes-second-grant",
             "RELEASE deletes a record that an earlier load still needs for its fill",
             REDIS + "release.lua",
             Worlds.CACHE,
-            " and sub(text, 51, GRANT) == '0000000001'",
+            " and sub(text, SEQ.first, SEQ.last) == '0000000001'",
             ""),
         of(
             "lease-release-by-anybody",
@@ -145,8 +145,9 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
             "a request that arrives twice brings back the epoch that an invalidation has ended",
             REDIS + "get_or_acquire.lua",
             Worlds.CACHE,
-            "sub(grant, 42, 49) .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)",
-            "sub(grant, 34, 49)"),
+            "sub(grant, EPOCH.first + 8, EPOCH.last)\n"
+                + "  .. sub(clock[1], -2) .. sub('000000' .. clock[2], -6)",
+            "sub(grant, EPOCH.first, EPOCH.last)"),
         of(
             "hold-off-ignored",
             "a load is granted in the pause after an invalidation",

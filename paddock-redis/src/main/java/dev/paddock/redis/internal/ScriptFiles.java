@@ -1,0 +1,89 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.redis.internal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads Lua files from the jar, and fills in the positions that {@code lease_record.lua} names. For
+ * example, {@code sub(text, NOTE.first, NOTE.last)} becomes {@code sub(text, 217, 232)}. Redis's
+ * Lua has no compile-time constants, so the server would otherwise define the names on every call.
+ */
+public final class ScriptFiles {
+  private static final Pattern FIELD =
+      Pattern.compile("local ([A-Z_]+) += \\{offset = +(\\d+), length = +(\\d+)}");
+
+  /** The Lua literal for each name, such as {@code NOTE.first}. */
+  private static final Map<String, String> POSITIONS = positions();
+
+  private ScriptFiles() {}
+
+  /** Returns the text of a file, such as {@code fill.lua}, as the server gets it. */
+  public static String read(String file) {
+    return withPositions(resource(file));
+  }
+
+  /** Leaves unknown names as they are, so that the scripts' lint reports them as globals. */
+  static String withPositions(String source) {
+    StringBuilder text = new StringBuilder(source.length());
+    int copied = 0;
+    // This runs at startup, where a regular expression over all scripts would be slow.
+    for (int dot = source.indexOf('.'); dot >= 0; dot = source.indexOf('.', dot + 1)) {
+      int start = dot;
+      while (isInName(source, start - 1)) {
+        start--;
+      }
+      int end = dot + 1;
+      while (isInName(source, end)) {
+        end++;
+      }
+      String literal = POSITIONS.get(source.substring(start, end));
+      if (literal != null) {
+        text.append(source.substring(copied, start)).append(literal);
+        copied = end;
+      }
+    }
+    return text.append(source.substring(copied)).toString();
+  }
+
+  private static boolean isInName(String source, int index) {
+    return index >= 0
+        && index < source.length()
+        && Character.isJavaIdentifierPart(source.charAt(index));
+  }
+
+  private static Map<String, String> positions() {
+    Map<String, String> positions = new HashMap<>();
+    Matcher field = FIELD.matcher(resource("lease_record.lua"));
+    while (field.find()) {
+      String name = field.group(1);
+      int offset = Integer.parseInt(field.group(2));
+      int length = Integer.parseInt(field.group(3));
+      positions.put(name + ".offset", "'" + offset + "'");
+      positions.put(name + ".first", Integer.toString(offset + 1));
+      positions.put(name + ".last", Integer.toString(offset + length));
+    }
+    return Map.copyOf(positions);
+  }
+
+  private static String resource(String file) {
+    try (InputStream in = ScriptFiles.class.getResourceAsStream("/dev/paddock/redis/" + file)) {
+      if (in == null) {
+        throw new IllegalStateException("script " + file + " is missing from the jar");
+      }
+      return new String(in.readAllBytes(), US_ASCII);
+    } catch (IOException e) {
+      throw new UncheckedIOException("script " + file + " can't be read", e);
+    }
+  }
+}
