@@ -7,7 +7,8 @@ module dev.paddock.core {
   exports dev.paddock;
   exports dev.paddock.spi;
   exports dev.paddock.internal to
-      dev.paddock.redis;
+      dev.paddock.redis,
+      dev.paddock.redis.lettuce;
   exports dev.paddock.internal.aside to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.async to

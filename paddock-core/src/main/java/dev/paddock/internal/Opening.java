@@ -34,7 +34,7 @@ public final class Opening<S> {
   private final ShortLock lock = new ShortLock();
   private final AtomicReference<@Nullable Runnable> deferred = new AtomicReference<>();
   private volatile @Nullable S opened;
-  private volatile @Nullable StoreException failure;
+  private volatile @Nullable RuntimeException failure;
   private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
   private boolean closed; // under the lock
 
@@ -88,6 +88,20 @@ public final class Opening<S> {
         });
   }
 
+  /**
+   * Starts to open in the background, and retries after any exception without a warning. This suits
+   * one server of several, whose absence the store's own operations report.
+   */
+  public void quietly() {
+    firstAttempt = new CompletableFuture<>();
+    try {
+      env.executor().execute(this::tryQuietly);
+    } catch (RejectedExecutionException e) {
+      failure = e;
+      firstAttempt.complete(true);
+    }
+  }
+
   /** Completes normally when the first attempt has ended, and starts it if it was deferred. */
   public CompletableFuture<Boolean> demand() {
     Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
@@ -121,7 +135,7 @@ public final class Opening<S> {
               + meanwhile
               + " until then: "
               + e.getMessage());
-      later();
+      later(this::tryOnce);
     }
   }
 
@@ -130,19 +144,19 @@ public final class Opening<S> {
   }
 
   /** Not all processes at the same moment. */
-  private void later() {
+  private void later(Runnable attempt) {
     long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
     try {
-      env.schedule(this::begin, pause);
+      env.schedule(() -> begin(attempt), pause);
     } catch (RejectedExecutionException e) {
       LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
     }
   }
 
-  private void begin() {
+  private void begin(Runnable attempt) {
     try {
       // Opening blocks.
-      env.executor().execute(this::tryOnce);
+      env.executor().execute(attempt);
     } catch (RejectedExecutionException e) {
       LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
     }
@@ -162,7 +176,7 @@ public final class Opening<S> {
         LOGGER.log(
             System.Logger.Level.WARNING, "the store is still unavailable: " + e.getMessage());
       }
-      later();
+      later(this::tryOnce);
       return;
     } catch (PaddockException e) {
       // Interrupted: the executor is being closed.
@@ -171,12 +185,24 @@ public final class Opening<S> {
     } catch (RuntimeException e) {
       failure = cannotOpen(e);
       LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened; retrying", e);
-      later();
+      later(this::tryOnce);
       return;
     }
     if (keep(store)) {
       LOGGER.log(System.Logger.Level.INFO, "the store is now available");
     }
+  }
+
+  private void tryQuietly() {
+    try {
+      if (!isClosed()) {
+        keep(open.get());
+      }
+    } catch (RuntimeException e) {
+      failure = e;
+      later(this::tryQuietly);
+    }
+    firstAttempt.complete(true);
   }
 
   /** Returns false if the store was no longer wanted. */
@@ -210,9 +236,14 @@ public final class Opening<S> {
     return opened;
   }
 
+  /** Returns the latest failure to open, or null if there was none. */
+  public @Nullable RuntimeException failure() {
+    return failure;
+  }
+
   /** Says why nothing is open. */
   public StoreException notThere() {
-    StoreException last = requireNonNull(failure);
+    RuntimeException last = requireNonNull(failure);
     return new StoreException(
         "the store has not been reached yet: " + last.getMessage(), last, false);
   }

@@ -11,6 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.NoHints;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExpiry;

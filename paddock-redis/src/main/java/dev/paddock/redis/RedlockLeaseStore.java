@@ -12,6 +12,7 @@ import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Serial;
 import dev.paddock.internal.async.Completions;
+import dev.paddock.internal.async.NoHints;
 import dev.paddock.redis.RedlockReplies.Inspection;
 import dev.paddock.redis.RedlockReplies.Standing;
 import dev.paddock.spi.Environment;

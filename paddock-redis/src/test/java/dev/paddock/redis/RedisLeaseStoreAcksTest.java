@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.NoHints;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;

@@ -6,6 +6,7 @@ package dev.paddock.zookeeper;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.NoHints;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExtension;
@@ -486,10 +487,10 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     try {
       path = nodes.path(name);
     } catch (Exception e) {
-      return new NoHints();
+      return NoHints.INSTANCE;
     }
     if (closed.get()) {
-      return new NoHints();
+      return NoHints.INSTANCE;
     }
     NodeHints[] self = new NodeHints[1];
     NodeHints made = new NodeHints(sessions, path, onHint, () -> hints.remove(self[0]));
@@ -500,17 +501,6 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
       made.close();
     }
     return made;
-  }
-
-  /** The subscription of a store that can't give any. */
-  private record NoHints() implements HintSubscription {
-    @Override
-    public CompletionStage<Boolean> ready() {
-      return CompletableFuture.completedFuture(false);
-    }
-
-    @Override
-    public void close() {}
   }
 
   @Override

@@ -5,6 +5,7 @@
 package dev.paddock.internal.store;
 
 import dev.paddock.internal.Opening;
+import dev.paddock.internal.async.NoHints;
 import dev.paddock.internal.claim.BackgroundStoreFactory;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireRequest;
@@ -186,26 +187,13 @@ public final class LateStore implements FillStore {
   public HintSubscription watch(byte[] space, ChangeListener listener) {
     FillStore store = opened();
     // Who watches asks again when told that nothing will come.
-    return store == null ? Deaf.INSTANCE : store.watch(space, listener);
+    return store == null ? NoHints.INSTANCE : store.watch(space, listener);
   }
 
   @Override
   public HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint) {
     FillStore store = opened();
-    return store == null ? Deaf.INSTANCE : store.subscribe(key, onHint);
-  }
-
-  /** Of a store that is not there. */
-  private enum Deaf implements HintSubscription {
-    INSTANCE;
-
-    @Override
-    public CompletionStage<Boolean> ready() {
-      return CompletableFuture.completedFuture(false);
-    }
-
-    @Override
-    public void close() {}
+    return store == null ? NoHints.INSTANCE : store.subscribe(key, onHint);
   }
 
   @Override

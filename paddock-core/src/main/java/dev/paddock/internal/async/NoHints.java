@@ -2,14 +2,16 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.redis;
+package dev.paddock.internal.async;
 
 import dev.paddock.spi.HintSubscription;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The subscription of a store that is closed. */
-enum NoHints implements HintSubscription {
+/**
+ * A subscription that never delivers a notification, for a store that is closed or not connected.
+ */
+public enum NoHints implements HintSubscription {
   INSTANCE;
 
   @Override
