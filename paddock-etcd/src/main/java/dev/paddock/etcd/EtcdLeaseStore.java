@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -74,9 +73,9 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   private final String address;
   private final Environment environment;
   private final Commands commands;
+  private final Watches watches;
 
   private final Map<String, Acquisition> acquisitions = new ConcurrentHashMap<>();
-  private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
 
   EtcdLeaseStore(
@@ -91,6 +90,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     this.address = address;
     this.environment = environment;
     this.commands = new Commands(members, environment, options.commandTimeout());
+    this.watches = new Watches(members, environment);
   }
 
   /** Completes when a majority has answered. */
@@ -552,98 +552,21 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
 
   @Override
   public HintSubscription subscribe(String name, Runnable onHint) {
-    CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    if (closed.get()) {
-      ready.complete(false);
-      return new Hints(ready, () -> {});
-    }
-    Runnable end =
-        watch(
-            name,
-            0,
-            new KeyWatch.Listener() {
-              @Override
-              public void onReady(boolean again) {
-                ready.complete(true);
-                if (again) {
-                  onHint.run();
-                }
-              }
-
-              @Override
-              public void onGone() {
-                onHint.run();
-              }
-
-              @Override
-              public void onBroken() {
-                ready.complete(false);
-              }
-            });
-    return new Hints(ready, end);
-  }
-
-  /** A subscription. */
-  private record Hints(CompletableFuture<Boolean> standing, Runnable end)
-      implements HintSubscription {
-    @Override
-    public CompletionStage<Boolean> ready() {
-      return standing;
-    }
-
-    @Override
-    public void close() {
-      standing.complete(false);
-      end.run();
-    }
+    return watches.forRelease(name, onHint);
   }
 
   @Override
   public Runnable watch(String name, String owner, Consumer<Signal> onSignal) {
-    if (closed.get()) {
-      return () -> {};
-    }
     Acquisition own = acquisitions.get(owner);
-    return watch(
+    return watches.forLoss(
         name,
         own == null ? 0 : own.token() + 1,
-        new KeyWatch.Listener() {
-          @Override
-          public void onReady(boolean again) {
-            if (again || own == null) {
-              onSignal.accept(Signal.SUSPECT);
-            }
-          }
-
-          @Override
-          public void onGone() {
+        signal -> {
+          if (signal == Signal.LOST) {
             forget(owner, acquisitions.get(owner));
-            onSignal.accept(Signal.LOST);
           }
-
-          @Override
-          public void onBroken() {
-            onSignal.accept(Signal.SUSPECT);
-          }
+          onSignal.accept(signal);
         });
-  }
-
-  private Runnable watch(String name, long revision, KeyWatch.Listener listener) {
-    KeyWatch watch =
-        new KeyWatch(
-            () -> members.client(members.preferred()).getWatchClient(),
-            environment,
-            LeaseRecord.key(name),
-            listener);
-    watches.add(watch);
-    watch.start(revision);
-    if (closed.get()) {
-      watch.close();
-    }
-    return () -> {
-      watches.remove(watch);
-      watch.close();
-    };
   }
 
   @Override
@@ -695,8 +618,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      watches.forEach(KeyWatch::close);
-      watches.clear();
+      watches.close();
       acquisitions.clear();
       if (ownClient) {
         members.close();

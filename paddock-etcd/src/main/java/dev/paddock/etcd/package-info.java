@@ -10,6 +10,7 @@ import org.jspecify.annotations.NullMarked;
 
 /*
  * - EtcdLeaseStore describes the protocol in its comment, and KeyTtl changes a lease's duration.
+ * - Watches notifies waiters and holders, with one KeyWatch for each.
  * - Commands and Members fail over, and ServerVersions warns of unsafe versions.
  *
  * There is one jetcd client per member, because a partitioned member keeps a healthy connection,

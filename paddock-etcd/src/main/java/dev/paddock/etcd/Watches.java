@@ -1,0 +1,134 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.etcd;
+
+import dev.paddock.internal.async.NoHints;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.LossWatch.Signal;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/**
+ * The open watches of one store: waiters watch for a release, and holders for a loss. Thread-safe.
+ */
+final class Watches {
+  private final Members members;
+  private final Environment environment;
+  private final Set<KeyWatch> watches = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  Watches(Members members, Environment environment) {
+    this.members = members;
+    this.environment = environment;
+  }
+
+  /** Notifies a waiter when the lock's key is deleted, or when a delete may have been missed. */
+  HintSubscription forRelease(String name, Runnable onHint) {
+    if (closed) {
+      return NoHints.INSTANCE;
+    }
+    CompletableFuture<Boolean> ready = new CompletableFuture<>();
+    Runnable end =
+        watch(
+            name,
+            0,
+            new KeyWatch.Listener() {
+              @Override
+              public void onReady(boolean again) {
+                ready.complete(true);
+                if (again) {
+                  onHint.run();
+                }
+              }
+
+              @Override
+              public void onGone() {
+                onHint.run();
+              }
+
+              @Override
+              public void onBroken() {
+                ready.complete(false);
+              }
+            });
+    return new Hints(ready, end);
+  }
+
+  /** A waiter's subscription, which is ready once etcd has confirmed the watch. */
+  private record Hints(CompletableFuture<Boolean> confirmed, Runnable end)
+      implements HintSubscription {
+    @Override
+    public CompletionStage<Boolean> ready() {
+      return confirmed;
+    }
+
+    @Override
+    public void close() {
+      confirmed.complete(false);
+      end.run();
+    }
+  }
+
+  /**
+   * Signals to a holder that its key is gone, or may be. Returns the action that ends the watch.
+   *
+   * @param revision the first revision after the grant, or 0 if that is unknown
+   */
+  Runnable forLoss(String name, long revision, Consumer<Signal> onSignal) {
+    if (closed) {
+      return () -> {};
+    }
+    return watch(
+        name,
+        revision,
+        new KeyWatch.Listener() {
+          @Override
+          public void onReady(boolean again) {
+            if (again || revision == 0) {
+              onSignal.accept(Signal.SUSPECT);
+            }
+          }
+
+          @Override
+          public void onGone() {
+            onSignal.accept(Signal.LOST);
+          }
+
+          @Override
+          public void onBroken() {
+            onSignal.accept(Signal.SUSPECT);
+          }
+        });
+  }
+
+  private Runnable watch(String name, long revision, KeyWatch.Listener listener) {
+    KeyWatch watch =
+        new KeyWatch(
+            () -> members.client(members.preferred()).getWatchClient(),
+            environment,
+            LeaseRecord.key(name),
+            listener);
+    watches.add(watch);
+    watch.start(revision);
+    if (closed) {
+      watch.close();
+    }
+    return () -> {
+      watches.remove(watch);
+      watch.close();
+    };
+  }
+
+  /** Ends all watches, including those that are starting. */
+  void close() {
+    closed = true;
+    watches.forEach(KeyWatch::close);
+    watches.clear();
+  }
+}
