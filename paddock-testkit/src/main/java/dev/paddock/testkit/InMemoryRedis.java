@@ -7,38 +7,28 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.testkit.RequestFate.Answer;
+import dev.paddock.testkit.ScriptCache.Script;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.luaj.vm2.Prototype;
 
 /**
  * An in-memory model of one Redis server that runs Paddock's real Lua scripts and can inject
@@ -82,20 +72,17 @@ import org.luaj.vm2.Prototype;
  * @since 0.1.0
  */
 public final class InMemoryRedis implements RedisTransport, RedisConsole {
-  private static final int COMPILED_MAX = 1000;
-  private static final Map<ScriptBytes, Script> COMPILED = new ConcurrentHashMap<>();
-
   private static final AtomicLong RUNS = new AtomicLong();
 
   private final Environment environment;
-  private final Connection own;
+  private final InMemoryConnection own;
   private final ReentrantLock lock = new ReentrantLock();
+  private final InMemoryChannels channels = new InMemoryChannels(lock);
 
   // Under the lock, all of them.
   private final RedisKeyspace keyspace = new RedisKeyspace();
-  private final Map<String, Script> scripts = new LinkedHashMap<>();
-  private final Map<StoreKey, Set<Subscription>> subscriptions = new LinkedHashMap<>();
-  private final Set<Connection> connections = new LinkedHashSet<>();
+  private final ScriptCache scripts = new ScriptCache();
+  private final Set<InMemoryConnection> connections = new LinkedHashSet<>();
   private final Map<String, Long> counts = new TreeMap<>();
   private long requests;
   private long lastMicros;
@@ -111,8 +98,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private volatile long pausedUntilMillis;
   private volatile boolean outOfMemory;
   private volatile boolean readOnly;
-  private volatile boolean channelsDenied;
-  private volatile boolean shardedChannels;
 
   /**
    * Creates an empty server with one connection.
@@ -121,7 +106,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    */
   public InMemoryRedis(Environment environment) {
     this.environment = requireNonNull(environment, "environment");
-    this.own = new Connection("1", environment);
+    this.own = new InMemoryConnection(this, channels, "1", environment);
     connections.add(own);
     this.runId = newRunId();
     this.startedAtMillis = clockMillis();
@@ -139,7 +124,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * @param clientEnvironment supplies its timers and executor
    */
   public RedisTransport connect(String client, Environment clientEnvironment) {
-    Connection connection = new Connection(client, clientEnvironment);
+    InMemoryConnection connection =
+        new InMemoryConnection(this, channels, client, clientEnvironment);
     lock.lock();
     try {
       connections.add(connection);
@@ -228,7 +214,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * remain.
    */
   public void setChannelsDenied(boolean denied) {
-    channelsDenied = denied;
+    channels.setDenied(denied);
   }
 
   /**
@@ -237,7 +223,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * @param sharded false by default
    */
   public void setShardedChannels(boolean sharded) {
-    shardedChannels = sharded;
+    channels.setSharded(sharded);
   }
 
   /** Clears the script cache, as {@code SCRIPT FLUSH} does. */
@@ -257,7 +243,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /** Simulates the loss of all connections. Requests in progress fail with an unknown outcome. */
   public void dropConnections() {
-    List<Connection> all;
+    List<InMemoryConnection> all;
     lock.lock();
     try {
       all = List.copyOf(connections);
@@ -417,12 +403,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /** Returns the number of subscriptions across all clients and channels. */
   public int subscriptionCount() {
-    lock.lock();
-    try {
-      return subscriptions.values().stream().mapToInt(Set::size).sum();
-    } finally {
-      lock.unlock();
-    }
+    return channels.subscriberCount();
   }
 
   // The operator's connection
@@ -434,7 +415,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       bytes[i] = words[i] instanceof byte[] raw ? raw : words[i].toString().getBytes(UTF_8);
     }
     Executed executed = execute(messages -> dispatch(bytes, messages));
-    publish(executed.messages);
+    channels.publish(executed.messages);
     if (executed.error != null) {
       throw executed.error;
     }
@@ -444,7 +425,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   // What happens on the server
 
   /** A reply, or an error, and the messages to send after it. */
-  private record Executed(
+  record Executed(
       @Nullable Object reply,
       @Nullable RedisReplyException error,
       List<RedisKeyspace.Message> messages) {}
@@ -471,9 +452,9 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   private @Nullable Object dispatch(byte[][] words, List<RedisKeyspace.Message> messages) {
     return switch (name(words)) {
-      case "EVAL" -> runScript(words, compiled(words[1]), messages);
-      case "EVALSHA" -> runScript(words, known(new String(words[1], UTF_8)), messages);
-      case "SCRIPT" -> script(words);
+      case "EVAL" -> runScript(words, ScriptCache.compiled(words[1]), messages);
+      case "EVALSHA" -> runScript(words, scripts.get(new String(words[1], UTF_8)), messages);
+      case "SCRIPT" -> scripts.command(words);
       case "CONFIG" -> {
         if (words.length == 4 && "maxmemory".equals(new String(words[2], UTF_8))) {
           outOfMemory = !"0".equals(new String(words[3], UTF_8));
@@ -492,8 +473,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       }
       case "ACL" -> {
         String rule = new String(words[words.length - 1], UTF_8);
-        channelsDenied =
-            rule.equals("resetchannels") || (channelsDenied && !rule.equals("allchannels"));
+        channels.setDenied(
+            rule.equals("resetchannels") || (channels.isDenied() && !rule.equals("allchannels")));
         yield "OK";
       }
       case "REPLICAOF" -> {
@@ -529,43 +510,10 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         microsOfThis(),
         outOfMemory,
         readOnly,
-        !channelsDenied,
-        message -> receivers(message).size(),
+        !channels.isDenied(),
+        message -> channels.receivers(message).size(),
         this::info,
         announced);
-  }
-
-  private Object script(byte[][] words) {
-    return switch (new String(words[1], UTF_8).toUpperCase(Locale.ROOT)) {
-      case "LOAD" -> {
-        Script script = compiled(words[2]);
-        scripts.put(script.sha1, script);
-        yield script.sha1.getBytes(UTF_8);
-      }
-      case "FLUSH" -> {
-        scripts.clear();
-        yield "OK";
-      }
-      case "EXISTS" -> {
-        List<Object> all = new ArrayList<>();
-        for (int i = 2; i < words.length; i++) {
-          all.add(scripts.containsKey(new String(words[i], UTF_8)) ? 1L : 0L);
-        }
-        yield all;
-      }
-      default -> throw new RedisReplyException("ERR unknown subcommand of SCRIPT");
-    };
-  }
-
-  private Script known(String sha1) {
-    Script known = scripts.get(sha1);
-    if (known == null) {
-      known = scripts.get(sha1.toLowerCase(Locale.ROOT));
-    }
-    if (known == null) {
-      throw new RedisReplyException("NOSCRIPT No matching script. Please use EVAL.");
-    }
-    return known;
   }
 
   private @Nullable Object runScript(
@@ -585,95 +533,69 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         throw new RedisReplyException("CROSSSLOT Keys in request don't hash to the same slot");
       }
     }
-    scripts.put(script.sha1, script);
+    scripts.add(script);
     RedisKeyspace.Call call = newCall(keys);
     try {
       return LuaScripts.run(
-          script.compiled, script.sha1, keys, args, words -> keyspace.execute(call, words));
-
+          script.compiled(), script.sha1(), keys, args, words -> keyspace.execute(call, words));
     } finally {
       messages.addAll(call.published);
     }
   }
 
-  /** A script as the server keeps it. */
-  private static final class Script {
-    private final byte[] bytes;
-    private final String sha1;
-    private final String text;
-    private final Prototype compiled;
-
-    Script(byte[] bytes) {
-      this.bytes = bytes;
-      this.sha1 = Sha1.hex(bytes);
-      this.text = new String(bytes, UTF_8);
-      this.compiled = LuaScripts.compile(bytes);
-    }
-  }
+  // What connections ask of the server
 
   /**
-   * A script as it arrives, to be found again without a hash over all of it: they are long, differ
-   * in length, and are sent whole by each client whose server does not know them.
+   * A client's command, without its keys and arguments.
+   *
+   * @param script supplies the script's text; null if there is none, or the server does not know it
    */
-  private static final class ScriptBytes {
-    private final byte[] bytes;
+  record Command(String name, Supplier<@Nullable String> script, Action action) {}
 
-    ScriptBytes(byte[] bytes) {
-      this.bytes = bytes;
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-      return other instanceof ScriptBytes that && Arrays.equals(bytes, that.bytes);
-    }
-
-    @Override
-    public int hashCode() {
-      return bytes.length;
-    }
+  /** What a command does on the server, under the lock. */
+  interface Action {
+    @Nullable Object run(List<RedisKeyspace.Message> messages, byte[][] keys, byte[][] args);
   }
 
-  private static Script compiled(byte[] script) {
-    ScriptBytes bytes = new ScriptBytes(script);
-    Script known = COMPILED.get(bytes);
-    if (known == null) {
-      byte[] own = script.clone();
-      known = new Script(own);
-      if (COMPILED.size() >= COMPILED_MAX) {
-        COMPILED.clear();
-      }
-      COMPILED.put(new ScriptBytes(own), known);
-    }
-    return known;
+  /** A command whose only arguments are keys. */
+  Command keyCommand(String name) {
+    return new Command(
+        name,
+        () -> null,
+        (messages, keys, none) -> {
+          byte[][] words = new byte[1 + keys.length][];
+          words[0] = name.getBytes(UTF_8);
+          System.arraycopy(keys, 0, words, 1, keys.length);
+          return dispatch(words, messages);
+        });
   }
 
-  /** The text of a script that a client sends whole, whether or not it can be compiled. */
-  private static String text(byte[] script) {
-    Script known = COMPILED.get(new ScriptBytes(script));
-    return known == null ? new String(script, UTF_8) : known.text;
+  Command evalshaCommand(String sha1) {
+    return new Command(
+        "EVALSHA",
+        () -> scriptText(sha1),
+        (messages, keys, args) -> runScript(scripts.get(sha1), keys, args, messages));
   }
 
-  private void publish(List<RedisKeyspace.Message> messages) {
-    for (RedisKeyspace.Message message : messages) {
-      List<Subscription> receivers;
-      lock.lock();
-      try {
-        receivers = receivers(message);
-      } finally {
-        lock.unlock();
-      }
-      receivers.forEach(each -> each.send(message.text()));
+  Command evalCommand(byte[] script) {
+    byte[] copy = ScriptCache.stableCopy(script);
+    return new Command(
+        "EVAL",
+        () -> ScriptCache.text(copy),
+        (messages, keys, args) -> runScript(ScriptCache.compiled(copy), keys, args, messages));
+  }
+
+  private @Nullable String scriptText(String sha1) {
+    lock.lock();
+    try {
+      return scripts.textOf(sha1);
+    } finally {
+      lock.unlock();
     }
   }
 
-  /** Under the lock. */
-  private List<Subscription> receivers(RedisKeyspace.Message message) {
-    return subscriptions.getOrDefault(message.channel(), Set.of()).stream()
-        .filter(each -> message.sharded() == (shardedChannels && !each.plain))
-        .toList();
-  }
-
-  private RedisRequest request(
+  /** Gives a request its number. */
+  RedisRequest request(
       String client, String name, @Nullable String script, byte[][] keys, byte[][] args) {
     long number;
     lock.lock();
@@ -685,20 +607,51 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return new RedisRequest(number, client, name, script, List.of(keys), List.of(args));
   }
 
-  private @Nullable String scriptText(String sha1) {
+  RequestFate intercept(RedisRequest request) {
+    return interceptor.intercept(request);
+  }
+
+  /** How long a {@code CLIENT PAUSE} still lasts; not positive if there is none. */
+  long pauseLeftMillis() {
+    return pausedUntilMillis - clockMillis();
+  }
+
+  /** Executes a request that has arrived, and sends the messages that it publishes. */
+  Executed serve(RedisRequest request, Command command, byte[][] keys, byte[][] args) {
+    count(command.name);
+    Executed executed =
+        observed(request, command.script, messages -> command.action.run(messages, keys, args));
+    channels.publish(executed.messages);
+    return executed;
+  }
+
+  private Executed observed(RedisRequest request, Supplier<@Nullable String> script, Work work) {
+    ExecutionObserver watching = observer;
+    if (watching == null) {
+      return execute(work);
+    }
+    // Since the request was sent the server may have forgotten its script, or learned it.
+    String text = script.get();
+    RedisRequest arrived = Objects.equals(text, request.script()) ? request : request.running(text);
+    watching.before(arrived);
+    Executed executed = execute(work);
+    watching.after(arrived, executed.reply, executed.error);
+    return executed;
+  }
+
+  void count(String name) {
     lock.lock();
     try {
-      Script known = scripts.get(sha1);
-      return known == null ? null : known.text;
+      counts.merge(name, 1L, Long::sum);
     } finally {
       lock.unlock();
     }
   }
 
-  private void count(String name) {
+  void disconnect(InMemoryConnection connection) {
     lock.lock();
     try {
-      counts.merge(name, 1L, Long::sum);
+      connections.remove(connection);
     } finally {
       lock.unlock();
     }
@@ -738,7 +691,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   @Override
   public boolean shardedChannels() {
-    return shardedChannels;
+    return channels.isSharded();
   }
 
   @Override
@@ -755,390 +708,5 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   @Override
   public void close() {
     own.close();
-  }
-
-  /** What a client's request does on the server, with the server's own copies of its words. */
-  private interface Request {
-    @Nullable Object run(List<RedisKeyspace.Message> messages, byte[][] keys, byte[][] args);
-  }
-
-  private final class Connection implements RedisTransport {
-    private final String client;
-    private final Environment env;
-    // In the order of sending, so that a break of the connection is reported in that order.
-    private final NavigableMap<Long, CompletableFuture<?>> pending = new ConcurrentSkipListMap<>();
-    private volatile boolean closed;
-
-    Connection(String client, Environment env) {
-      this.client = requireNonNull(client, "client");
-      this.env = requireNonNull(env, "env");
-    }
-
-    @Override
-    public CompletionStage<byte @Nullable []> get(byte[] key) {
-      return send("GET", new byte[][] {key}, reply -> (byte[]) reply);
-    }
-
-    @Override
-    public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
-      byte[][] names = keys.toArray(new byte[0][]);
-      return RedisTransport.each(send("MGET", names, InMemoryRedis::values), names.length);
-    }
-
-    @Override
-    public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-      return send(
-          "EVALSHA",
-          () -> scriptText(sha1),
-          keys,
-          args,
-          (messages, ownKeys, ownArgs) -> runScript(known(sha1), ownKeys, ownArgs, messages),
-          InMemoryRedis::bulkStrings);
-    }
-
-    @Override
-    public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-      Script compiled = COMPILED.get(new ScriptBytes(script));
-      byte[] own = compiled == null ? script.clone() : compiled.bytes;
-      return send(
-          "EVAL",
-          () -> text(own),
-          keys,
-          args,
-          (messages, ownKeys, ownArgs) -> runScript(compiled(own), ownKeys, ownArgs, messages),
-          InMemoryRedis::bulkStrings);
-    }
-
-    @Override
-    public CompletionStage<Long> timeMicros(byte[] key) {
-      return send(
-          "TIME",
-          new byte[0][],
-          reply -> {
-            List<byte[]> parts = bulkStrings(reply);
-            return Long.parseLong(new String(parts.get(0), UTF_8)) * 1_000_000
-                + Long.parseLong(new String(parts.get(1), UTF_8));
-          });
-    }
-
-    @Override
-    public Object nodeOf(byte[] key) {
-      return InMemoryRedis.this;
-    }
-
-    @Override
-    public boolean shardedChannels() {
-      return shardedChannels;
-    }
-
-    @Override
-    public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-      return subscribe(channel, false, onMessage);
-    }
-
-    @Override
-    public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-      return subscribe(channel, true, onMessage);
-    }
-
-    private HintSubscription subscribe(byte[] channel, boolean plain, Consumer<byte[]> onMessage) {
-      Subscription subscription = new Subscription(this, channel.clone(), plain, onMessage);
-      RequestFate fate =
-          interceptor.intercept(
-              request(client, "SUBSCRIBE", null, new byte[][] {channel}, new byte[0][]));
-      if (closed) {
-        deliver(() -> subscription.ready.complete(false));
-        return subscription;
-      }
-      arrive(
-          fate,
-          () -> {
-            count("SUBSCRIBE");
-            boolean accepted = subscription.register();
-            if (fate.answer() == Answer.REPLY) {
-              after(fate.replyDelay(), () -> subscription.ready.complete(accepted));
-            }
-          });
-      if (fate.answer() == Answer.FAILURE || fate.answer() == Answer.UNKNOWN) {
-        after(
-            fate.requestDelay().plus(fate.replyDelay()), () -> subscription.ready.complete(false));
-      }
-      return subscription;
-    }
-
-    @Override
-    public void close() {
-      closed = true;
-      lock.lock();
-      try {
-        connections.remove(this);
-        for (Set<Subscription> all : subscriptions.values()) {
-          all.removeIf(subscription -> subscription.connection == this);
-        }
-        subscriptions.values().removeIf(Set::isEmpty);
-      } finally {
-        lock.unlock();
-      }
-      failPending("the connection was closed");
-    }
-
-    /** A command without arguments but its keys. */
-    private <T extends @Nullable Object> CompletionStage<T> send(
-        String name, byte[][] keys, Function<@Nullable Object, T> decode) {
-      return send(
-          name,
-          () -> null,
-          keys,
-          new byte[0][],
-          (messages, ownKeys, none) -> {
-            byte[][] words = new byte[1 + ownKeys.length][];
-            words[0] = name.getBytes(UTF_8);
-            System.arraycopy(ownKeys, 0, words, 1, ownKeys.length);
-            return dispatch(words, messages);
-          },
-          decode);
-    }
-
-    private <T extends @Nullable Object> CompletionStage<T> send(
-        String name,
-        Supplier<@Nullable String> script,
-        byte[][] keys,
-        byte[][] args,
-        Request work,
-        Function<@Nullable Object, T> decode) {
-      CompletableFuture<T> future = new CompletableFuture<>();
-      if (closed) {
-        deliver(
-            () ->
-                future.completeExceptionally(
-                    new StoreException("the connection is closed", null, false)));
-        return future.minimalCompletionStage();
-      }
-      byte[][] ownKeys = copy(keys);
-      byte[][] ownArgs = copy(args);
-      RedisRequest request = request(client, name, script.get(), ownKeys, ownArgs);
-      RequestFate fate = interceptor.intercept(request);
-      pending.put(request.number(), future);
-      AtomicBoolean replied = new AtomicBoolean(fate.answer() != Answer.REPLY);
-      arrive(
-          fate,
-          () -> {
-            count(name);
-            Executed executed =
-                observed(request, script, messages -> work.run(messages, ownKeys, ownArgs));
-            publish(executed.messages);
-            // Of a request that arrives twice the first reply counts.
-            if (replied.compareAndSet(false, true)) {
-              after(
-                  fate.replyDelay(),
-                  () -> {
-                    pending.remove(request.number());
-                    complete(future, executed, decode);
-                  });
-            }
-          });
-      if (fate.answer() == Answer.FAILURE || fate.answer() == Answer.UNKNOWN) {
-        boolean unknown = fate.answer() == Answer.UNKNOWN;
-        after(
-            fate.requestDelay().plus(fate.replyDelay()),
-            () -> {
-              pending.remove(request.number());
-              future.completeExceptionally(
-                  new StoreException(
-                      unknown ? "the connection was lost" : "there is no connection",
-                      null,
-                      unknown));
-            });
-      }
-      return future.minimalCompletionStage();
-    }
-
-    private Executed observed(RedisRequest request, Supplier<@Nullable String> script, Work work) {
-      ExecutionObserver watching = observer;
-      if (watching == null) {
-        return execute(work);
-      }
-      // Since the request was sent the server may have forgotten its script, or learned it.
-      String text = script.get();
-      RedisRequest arrived =
-          Objects.equals(text, request.script()) ? request : request.running(text);
-      watching.before(arrived);
-      Executed executed = execute(work);
-      watching.after(arrived, executed.reply, executed.error);
-      return executed;
-    }
-
-    private <T extends @Nullable Object> void complete(
-        CompletableFuture<T> future, Executed executed, Function<@Nullable Object, T> decode) {
-      if (executed.error != null) {
-        future.completeExceptionally(executed.error);
-        return;
-      }
-      T reply;
-      try {
-        reply = decode.apply(executed.reply);
-      } catch (RuntimeException e) {
-        future.completeExceptionally(e);
-        return;
-      }
-      future.complete(reply);
-    }
-
-    private void failPending(String reason) {
-      for (Map.Entry<Long, CompletableFuture<?>> entry = pending.pollFirstEntry();
-          entry != null;
-          entry = pending.pollFirstEntry()) {
-        CompletableFuture<?> future = entry.getValue();
-        deliver(() -> future.completeExceptionally(new StoreException(reason, null, true)));
-      }
-    }
-
-    private void arrive(RequestFate fate, Runnable onServer) {
-      if (!fate.executed()) {
-        return;
-      }
-      if (fate.requestDelay().isZero()) {
-        enter(onServer);
-      } else {
-        schedule(() -> enter(onServer), fate.requestDelay());
-      }
-      if (fate.repeatedAfter() != null) {
-        schedule(() -> enter(onServer), fate.requestDelay().plus(fate.repeatedAfter()));
-      }
-    }
-
-    /** A server that was told to pause leaves what has arrived where it is. */
-    private void enter(Runnable onServer) {
-      long left = pausedUntilMillis - clockMillis();
-      if (left > 0) {
-        schedule(() -> enter(onServer), Duration.ofMillis(left));
-      } else {
-        onServer.run();
-      }
-    }
-
-    private void after(Duration delay, Runnable task) {
-      if (delay.isZero()) {
-        deliver(task);
-      } else {
-        schedule(task, delay);
-      }
-    }
-
-    private void schedule(Runnable task, Duration delay) {
-      env.schedule(task, delay.toNanos());
-    }
-
-    private void deliver(Runnable task) {
-      try {
-        env.executor().execute(task);
-      } catch (RejectedExecutionException e) {
-        // The environment was closed before the connection: nobody else is left to run it.
-        task.run();
-      }
-    }
-  }
-
-  private static byte[][] copy(byte[][] words) {
-    byte[][] copy = new byte[words.length][];
-    for (int i = 0; i < copy.length; i++) {
-      copy[i] = words[i].clone();
-    }
-    return copy;
-  }
-
-  private static List<byte @Nullable []> values(@Nullable Object reply) {
-    List<byte @Nullable []> all = new ArrayList<>();
-    for (Object item : (List<?>) requireNonNull(reply)) {
-      all.add((byte[]) item);
-    }
-    return all;
-  }
-
-  private static List<byte[]> bulkStrings(@Nullable Object reply) {
-    if (reply instanceof List<?> items) {
-      List<byte[]> all = new ArrayList<>();
-      for (Object item : items) {
-        if (!(item instanceof byte[] bytes)) {
-          throw new IllegalStateException("not an array of bulk strings: it holds " + item);
-        }
-        all.add(bytes);
-      }
-      return all;
-    }
-    if (reply instanceof byte[] bytes) {
-      return List.of(bytes);
-    }
-    throw new IllegalStateException("not a bulk string or an array of them but " + reply);
-  }
-
-  private final class Subscription implements HintSubscription {
-    private final Connection connection;
-    private final byte[] channel;
-    private final boolean plain;
-    private final Consumer<byte[]> onMessage;
-    private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    private volatile boolean ended;
-
-    Subscription(Connection connection, byte[] channel, boolean plain, Consumer<byte[]> onMessage) {
-      this.connection = connection;
-      this.channel = channel;
-      this.plain = plain;
-      this.onMessage = requireNonNull(onMessage, "onMessage");
-    }
-
-    boolean register() {
-      lock.lock();
-      try {
-        if (channelsDenied || ended || connection.closed) {
-          return false;
-        }
-        subscriptions.computeIfAbsent(StoreKey.of(channel), c -> new LinkedHashSet<>()).add(this);
-        return true;
-      } finally {
-        lock.unlock();
-      }
-    }
-
-    void send(byte[] message) {
-      RequestFate fate =
-          interceptor.intercept(
-              request(connection.client, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
-      connection.arrive(
-          fate,
-          () ->
-              connection.deliver(
-                  () -> {
-                    if (!ended && !connection.closed) {
-                      onMessage.accept(message);
-                    }
-                  }));
-    }
-
-    @Override
-    public CompletionStage<Boolean> ready() {
-      return ready.minimalCompletionStage();
-    }
-
-    @Override
-    public void close() {
-      boolean removed = false;
-      lock.lock();
-      try {
-        ended = true;
-        Set<Subscription> all = subscriptions.get(StoreKey.of(channel));
-        if (all != null) {
-          removed = all.remove(this);
-          if (all.isEmpty()) {
-            subscriptions.remove(StoreKey.of(channel));
-          }
-        }
-      } finally {
-        lock.unlock();
-      }
-      if (removed) {
-        count("UNSUBSCRIBE");
-      }
-    }
   }
 }

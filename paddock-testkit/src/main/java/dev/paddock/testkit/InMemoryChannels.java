@@ -1,0 +1,126 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.testkit;
+
+import dev.paddock.spi.StoreKey;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
+
+/** The pub/sub channels of one {@link InMemoryRedis}, and their subscribers. Thread-safe. */
+final class InMemoryChannels {
+  /** One subscription to one channel. */
+  interface Subscriber {
+    StoreKey channel();
+
+    /** Whether it uses plain pub/sub even if the server's channels are sharded. */
+    boolean isPlain();
+
+    /** Whether the subscription or its connection has been closed. */
+    boolean isClosed();
+
+    /** Sends a message to the client. Never called under the lock. */
+    void send(byte[] message);
+  }
+
+  private final ReentrantLock lock;
+  private final Map<StoreKey, Set<Subscriber>> subscribers =
+      new LinkedHashMap<>(); // under the lock
+  private volatile boolean denied;
+  private volatile boolean sharded;
+
+  /** Shares the server's lock, so that subscribers don't change while a script runs. */
+  InMemoryChannels(ReentrantLock lock) {
+    this.lock = lock;
+  }
+
+  boolean isDenied() {
+    return denied;
+  }
+
+  void setDenied(boolean denied) {
+    this.denied = denied;
+  }
+
+  boolean isSharded() {
+    return sharded;
+  }
+
+  void setSharded(boolean sharded) {
+    this.sharded = sharded;
+  }
+
+  /** Returns false if channels are denied, or if the subscriber has been closed meanwhile. */
+  boolean add(Subscriber subscriber) {
+    lock.lock();
+    try {
+      if (denied || subscriber.isClosed()) {
+        return false;
+      }
+      subscribers.computeIfAbsent(subscriber.channel(), c -> new LinkedHashSet<>()).add(subscriber);
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether it was subscribed. */
+  boolean remove(Subscriber subscriber) {
+    lock.lock();
+    try {
+      Set<Subscriber> all = subscribers.get(subscriber.channel());
+      if (all == null || !all.remove(subscriber)) {
+        return false;
+      }
+      if (all.isEmpty()) {
+        subscribers.remove(subscriber.channel());
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void removeIf(Predicate<Subscriber> condition) {
+    lock.lock();
+    try {
+      subscribers.values().forEach(all -> all.removeIf(condition));
+      subscribers.values().removeIf(Set::isEmpty);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  int subscriberCount() {
+    lock.lock();
+    try {
+      return subscribers.values().stream().mapToInt(Set::size).sum();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Sends what a command has published. The caller must not hold the lock. */
+  void publish(List<RedisKeyspace.Message> messages) {
+    for (RedisKeyspace.Message message : messages) {
+      receivers(message).forEach(each -> each.send(message.text()));
+    }
+  }
+
+  List<Subscriber> receivers(RedisKeyspace.Message message) {
+    lock.lock();
+    try {
+      return subscribers.getOrDefault(message.channel(), Set.of()).stream()
+          .filter(each -> message.sharded() == (sharded && !each.isPlain()))
+          .toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

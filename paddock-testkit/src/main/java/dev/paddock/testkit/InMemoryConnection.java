@@ -1,0 +1,355 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.StoreException;
+import dev.paddock.redis.RedisTransport;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.HintSubscription;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.InMemoryRedis.Command;
+import dev.paddock.testkit.InMemoryRedis.Executed;
+import dev.paddock.testkit.RequestFate.Answer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client's connection to an {@link InMemoryRedis}. It delays, repeats or drops each request and
+ * reply as its {@link RequestFate} says. Thread-safe.
+ */
+final class InMemoryConnection implements RedisTransport {
+  private final InMemoryRedis server;
+  private final InMemoryChannels channels;
+  private final String client;
+  private final Environment env;
+  // In the order of sending, so that a break of the connection is reported in that order.
+  private final NavigableMap<Long, CompletableFuture<?>> pending = new ConcurrentSkipListMap<>();
+  private volatile boolean closed;
+
+  InMemoryConnection(
+      InMemoryRedis server, InMemoryChannels channels, String client, Environment env) {
+    this.server = server;
+    this.channels = channels;
+    this.client = requireNonNull(client, "client");
+    this.env = requireNonNull(env, "env");
+  }
+
+  @Override
+  public CompletionStage<byte @Nullable []> get(byte[] key) {
+    return send("GET", new byte[][] {key}, reply -> (byte[]) reply);
+  }
+
+  @Override
+  public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
+    byte[][] names = keys.toArray(new byte[0][]);
+    return RedisTransport.each(send("MGET", names, InMemoryConnection::values), names.length);
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
+    return send(server.evalshaCommand(sha1), keys, args, InMemoryConnection::bulkStrings);
+  }
+
+  @Override
+  public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
+    return send(server.evalCommand(script), keys, args, InMemoryConnection::bulkStrings);
+  }
+
+  @Override
+  public CompletionStage<Long> timeMicros(byte[] key) {
+    return send(
+        "TIME",
+        new byte[0][],
+        reply -> {
+          List<byte[]> parts = bulkStrings(reply);
+          return Long.parseLong(new String(parts.get(0), UTF_8)) * 1_000_000
+              + Long.parseLong(new String(parts.get(1), UTF_8));
+        });
+  }
+
+  @Override
+  public Object nodeOf(byte[] key) {
+    return server;
+  }
+
+  @Override
+  public boolean shardedChannels() {
+    return channels.isSharded();
+  }
+
+  @Override
+  public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
+    return subscribe(channel, false, onMessage);
+  }
+
+  @Override
+  public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
+    return subscribe(channel, true, onMessage);
+  }
+
+  private HintSubscription subscribe(byte[] channel, boolean plain, Consumer<byte[]> onMessage) {
+    Subscription subscription = new Subscription(channel.clone(), plain, onMessage);
+    RequestFate fate =
+        server.intercept(
+            server.request(client, "SUBSCRIBE", null, new byte[][] {channel}, new byte[0][]));
+    if (closed) {
+      deliver(() -> subscription.ready.complete(false));
+      return subscription;
+    }
+    arrive(
+        fate,
+        () -> {
+          server.count("SUBSCRIBE");
+          boolean accepted = channels.add(subscription);
+          if (fate.answer() == Answer.REPLY) {
+            after(fate.replyDelay(), () -> subscription.ready.complete(accepted));
+          }
+        });
+    if (fate.answer() == Answer.FAILURE || fate.answer() == Answer.UNKNOWN) {
+      after(fate.requestDelay().plus(fate.replyDelay()), () -> subscription.ready.complete(false));
+    }
+    return subscription;
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    server.disconnect(this);
+    channels.removeIf(each -> each instanceof Subscription own && own.belongsTo(this));
+    failPending("the connection was closed");
+  }
+
+  /** Sends a command whose only arguments are keys. */
+  private <T extends @Nullable Object> CompletionStage<T> send(
+      String name, byte[][] keys, Function<@Nullable Object, T> decode) {
+    return send(server.keyCommand(name), keys, new byte[0][], decode);
+  }
+
+  private <T extends @Nullable Object> CompletionStage<T> send(
+      Command command, byte[][] keys, byte[][] args, Function<@Nullable Object, T> decode) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    if (closed) {
+      deliver(
+          () ->
+              future.completeExceptionally(
+                  new StoreException("the connection is closed", null, false)));
+      return future.minimalCompletionStage();
+    }
+    byte[][] ownKeys = copy(keys);
+    byte[][] ownArgs = copy(args);
+    RedisRequest request =
+        server.request(client, command.name(), command.script().get(), ownKeys, ownArgs);
+    RequestFate fate = server.intercept(request);
+    pending.put(request.number(), future);
+    AtomicBoolean replied = new AtomicBoolean(fate.answer() != Answer.REPLY);
+    arrive(
+        fate,
+        () -> {
+          Executed executed = server.serve(request, command, ownKeys, ownArgs);
+          // Of a request that arrives twice the first reply counts.
+          if (replied.compareAndSet(false, true)) {
+            after(
+                fate.replyDelay(),
+                () -> {
+                  pending.remove(request.number());
+                  complete(future, executed, decode);
+                });
+          }
+        });
+    if (fate.answer() == Answer.FAILURE || fate.answer() == Answer.UNKNOWN) {
+      boolean unknown = fate.answer() == Answer.UNKNOWN;
+      after(
+          fate.requestDelay().plus(fate.replyDelay()),
+          () -> {
+            pending.remove(request.number());
+            future.completeExceptionally(
+                new StoreException(
+                    unknown ? "the connection was lost" : "there is no connection", null, unknown));
+          });
+    }
+    return future.minimalCompletionStage();
+  }
+
+  private <T extends @Nullable Object> void complete(
+      CompletableFuture<T> future, Executed executed, Function<@Nullable Object, T> decode) {
+    if (executed.error() != null) {
+      future.completeExceptionally(executed.error());
+      return;
+    }
+    T reply;
+    try {
+      reply = decode.apply(executed.reply());
+    } catch (RuntimeException e) {
+      future.completeExceptionally(e);
+      return;
+    }
+    future.complete(reply);
+  }
+
+  /** Fails all requests in progress with an unknown outcome. */
+  void failPending(String reason) {
+    for (Map.Entry<Long, CompletableFuture<?>> entry = pending.pollFirstEntry();
+        entry != null;
+        entry = pending.pollFirstEntry()) {
+      CompletableFuture<?> future = entry.getValue();
+      deliver(() -> future.completeExceptionally(new StoreException(reason, null, true)));
+    }
+  }
+
+  /** Runs the server's side of a request: never, once or twice. */
+  private void arrive(RequestFate fate, Runnable onServer) {
+    if (!fate.executed()) {
+      return;
+    }
+    if (fate.requestDelay().isZero()) {
+      enter(onServer);
+    } else {
+      schedule(() -> enter(onServer), fate.requestDelay());
+    }
+    if (fate.repeatedAfter() != null) {
+      schedule(() -> enter(onServer), fate.requestDelay().plus(fate.repeatedAfter()));
+    }
+  }
+
+  /** Waits for the end of a {@code CLIENT PAUSE}. */
+  private void enter(Runnable onServer) {
+    long left = server.pauseLeftMillis();
+    if (left > 0) {
+      schedule(() -> enter(onServer), Duration.ofMillis(left));
+    } else {
+      onServer.run();
+    }
+  }
+
+  private void after(Duration delay, Runnable task) {
+    if (delay.isZero()) {
+      deliver(task);
+    } else {
+      schedule(task, delay);
+    }
+  }
+
+  private void schedule(Runnable task, Duration delay) {
+    env.schedule(task, delay.toNanos());
+  }
+
+  private void deliver(Runnable task) {
+    try {
+      env.executor().execute(task);
+    } catch (RejectedExecutionException e) {
+      // The environment was closed before the connection: nobody else is left to run it.
+      task.run();
+    }
+  }
+
+  private static byte[][] copy(byte[][] words) {
+    byte[][] copy = new byte[words.length][];
+    for (int i = 0; i < copy.length; i++) {
+      copy[i] = words[i].clone();
+    }
+    return copy;
+  }
+
+  private static List<byte @Nullable []> values(@Nullable Object reply) {
+    List<byte @Nullable []> all = new ArrayList<>();
+    for (Object item : (List<?>) requireNonNull(reply)) {
+      all.add((byte[]) item);
+    }
+    return all;
+  }
+
+  private static List<byte[]> bulkStrings(@Nullable Object reply) {
+    if (reply instanceof List<?> items) {
+      List<byte[]> all = new ArrayList<>();
+      for (Object item : items) {
+        if (!(item instanceof byte[] bytes)) {
+          throw new IllegalStateException("not an array of bulk strings: it holds " + item);
+        }
+        all.add(bytes);
+      }
+      return all;
+    }
+    if (reply instanceof byte[] bytes) {
+      return List.of(bytes);
+    }
+    throw new IllegalStateException("not a bulk string or an array of them but " + reply);
+  }
+
+  private final class Subscription implements HintSubscription, InMemoryChannels.Subscriber {
+    private final byte[] channel;
+    private final boolean plain;
+    private final Consumer<byte[]> onMessage;
+    private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
+    private volatile boolean ended;
+
+    Subscription(byte[] channel, boolean plain, Consumer<byte[]> onMessage) {
+      this.channel = channel;
+      this.plain = plain;
+      this.onMessage = requireNonNull(onMessage, "onMessage");
+    }
+
+    boolean belongsTo(InMemoryConnection connection) {
+      return connection == InMemoryConnection.this;
+    }
+
+    @Override
+    public StoreKey channel() {
+      return StoreKey.of(channel);
+    }
+
+    @Override
+    public boolean isPlain() {
+      return plain;
+    }
+
+    @Override
+    public boolean isClosed() {
+      return ended || closed;
+    }
+
+    @Override
+    public void send(byte[] message) {
+      RequestFate fate =
+          server.intercept(
+              server.request(client, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
+      arrive(
+          fate,
+          () ->
+              deliver(
+                  () -> {
+                    if (!isClosed()) {
+                      onMessage.accept(message);
+                    }
+                  }));
+    }
+
+    @Override
+    public CompletionStage<Boolean> ready() {
+      return ready.minimalCompletionStage();
+    }
+
+    @Override
+    public void close() {
+      ended = true;
+      if (channels.remove(this)) {
+        server.count("UNSUBSCRIBE");
+      }
+    }
+  }
+}

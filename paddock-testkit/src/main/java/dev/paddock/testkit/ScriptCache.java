@@ -1,0 +1,149 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.paddock.redis.RedisReplyException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.luaj.vm2.Prototype;
+
+/**
+ * The scripts that one {@link InMemoryRedis} knows by their SHA-1. The server's lock guards an
+ * instance, and the static methods are thread-safe.
+ */
+final class ScriptCache {
+  private static final int COMPILED_MAX = 1000;
+
+  /** Shared by all servers, so that each script is compiled only once. */
+  private static final Map<ScriptBytes, Script> COMPILED = new ConcurrentHashMap<>();
+
+  private final Map<String, Script> scripts = new LinkedHashMap<>();
+
+  void add(Script script) {
+    scripts.put(script.sha1, script);
+  }
+
+  void clear() {
+    scripts.clear();
+  }
+
+  /** Executes {@code SCRIPT LOAD}, {@code SCRIPT FLUSH} or {@code SCRIPT EXISTS}. */
+  Object command(byte[][] words) {
+    return switch (new String(words[1], UTF_8).toUpperCase(Locale.ROOT)) {
+      case "LOAD" -> {
+        Script script = compiled(words[2]);
+        add(script);
+        yield script.sha1.getBytes(UTF_8);
+      }
+      case "FLUSH" -> {
+        scripts.clear();
+        yield "OK";
+      }
+      case "EXISTS" -> {
+        List<Object> all = new ArrayList<>();
+        for (int i = 2; i < words.length; i++) {
+          all.add(scripts.containsKey(new String(words[i], UTF_8)) ? 1L : 0L);
+        }
+        yield all;
+      }
+      default -> throw new RedisReplyException("ERR unknown subcommand of SCRIPT");
+    };
+  }
+
+  /** Returns a cached script, or fails with {@code NOSCRIPT}. */
+  Script get(String sha1) {
+    Script known = scripts.get(sha1);
+    if (known == null) {
+      known = scripts.get(sha1.toLowerCase(Locale.ROOT));
+    }
+    if (known == null) {
+      throw new RedisReplyException("NOSCRIPT No matching script. Please use EVAL.");
+    }
+    return known;
+  }
+
+  /** Returns the text of a cached script, or null if it is not cached. */
+  @Nullable String textOf(String sha1) {
+    Script known = scripts.get(sha1);
+    return known == null ? null : known.text;
+  }
+
+  /** Compiles a script, without adding it to any server's cache. */
+  static Script compiled(byte[] script) {
+    ScriptBytes bytes = new ScriptBytes(script);
+    Script known = COMPILED.get(bytes);
+    if (known == null) {
+      byte[] own = script.clone();
+      known = new Script(own);
+      if (COMPILED.size() >= COMPILED_MAX) {
+        COMPILED.clear();
+      }
+      COMPILED.put(new ScriptBytes(own), known);
+    }
+    return known;
+  }
+
+  /** The text of a script that a client sends whole, whether or not it can be compiled. */
+  static String text(byte[] script) {
+    Script known = COMPILED.get(new ScriptBytes(script));
+    return known == null ? new String(script, UTF_8) : known.text;
+  }
+
+  /** Returns the same bytes in an array that the sender can't change. */
+  static byte[] stableCopy(byte[] script) {
+    Script compiled = COMPILED.get(new ScriptBytes(script));
+    return compiled == null ? script.clone() : compiled.bytes;
+  }
+
+  /** A script as the server keeps it. */
+  static final class Script {
+    private final byte[] bytes;
+    private final String sha1;
+    private final String text;
+    private final Prototype compiled;
+
+    Script(byte[] bytes) {
+      this.bytes = bytes;
+      this.sha1 = Sha1.hex(bytes);
+      this.text = new String(bytes, UTF_8);
+      this.compiled = LuaScripts.compile(bytes);
+    }
+
+    String sha1() {
+      return sha1;
+    }
+
+    Prototype compiled() {
+      return compiled;
+    }
+  }
+
+  /** A map key that hashes only the length, because scripts are long and their lengths differ. */
+  private static final class ScriptBytes {
+    private final byte[] bytes;
+
+    ScriptBytes(byte[] bytes) {
+      this.bytes = bytes;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof ScriptBytes that && Arrays.equals(bytes, that.bytes);
+    }
+
+    @Override
+    public int hashCode() {
+      return bytes.length;
+    }
+  }
+}
