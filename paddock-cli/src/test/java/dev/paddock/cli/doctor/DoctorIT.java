@@ -309,6 +309,23 @@ final class DoctorIT {
     }
   }
 
+  private static RedisServerProcess startWithTls(List<String> settings) {
+    Path program;
+    try {
+      program = RedisServerProcess.installed();
+    } catch (IllegalStateException e) {
+      return abort("no redis-server is installed, and the bundled one has no TLS");
+    }
+    try {
+      return RedisServerProcess.start(program, settings.toArray(String[]::new));
+    } catch (IllegalStateException e) {
+      if (String.valueOf(e.getMessage()).matches("(?s).*>>> 'tls-[^\\n]*\\s+Bad directive.*")) {
+        return abort("the installed redis-server was built without TLS");
+      }
+      throw e;
+    }
+  }
+
   @Test
   void server_withTlsAndAUser_isReachedByAllCommands(@TempDir Path folder) throws Exception {
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
@@ -320,15 +337,7 @@ final class DoctorIT {
     settings.addAll(List.of("--tls-port", Integer.toString(port), "--tls-auth-clients", "no"));
     settings.addAll(List.of("--tls-cert-file", certificate.certificate().toString()));
     settings.addAll(List.of("--tls-key-file", certificate.key().toString()));
-    RedisServerProcess started;
-    try {
-      started =
-          RedisServerProcess.start(RedisServerProcess.installed(), settings.toArray(new String[0]));
-    } catch (IllegalStateException e) {
-      abort("no redis-server with TLS is installed: " + e.getMessage());
-      return;
-    }
-    try (RedisServerProcess server = started) {
+    try (RedisServerProcess server = startWithTls(settings)) {
       server.console().command("ACL", "SETUSER", "shop", "on", ">geheim", "~*", "&*", "+@all");
       server.console().command("ACL", "SETUSER", "default", "off");
       String at = "rediss://shop:geheim@127.0.0.1:" + port;

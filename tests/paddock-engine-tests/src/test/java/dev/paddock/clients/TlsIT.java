@@ -75,12 +75,19 @@ final class TlsIT extends ClientSuite {
     settings.addAll(List.of("--tls-port", tlsPort, "--tls-auth-clients", "no"));
     settings.addAll(List.of("--tls-cert-file", certificate.certificate().toString()));
     settings.addAll(List.of("--tls-key-file", certificate.key().toString()));
+    Path program;
     try {
-      return closing(
-          RedisServerProcess.start(
-              RedisServerProcess.installed(), settings.toArray(String[]::new)));
+      program = RedisServerProcess.installed();
     } catch (IllegalStateException e) {
-      return abort("no redis-server with TLS is installed: " + e.getMessage());
+      return abort("no redis-server is installed, and the bundled one has no TLS");
+    }
+    try {
+      return closing(RedisServerProcess.start(program, settings.toArray(String[]::new)));
+    } catch (IllegalStateException e) {
+      if (String.valueOf(e.getMessage()).matches("(?s).*>>> 'tls-[^\\n]*\\s+Bad directive.*")) {
+        return abort("the installed redis-server was built without TLS");
+      }
+      throw e;
     }
   }
 
