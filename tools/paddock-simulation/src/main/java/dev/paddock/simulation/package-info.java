@@ -13,6 +13,12 @@
  *   <li>What happens in it: {@code Plan}, made of {@code Step}s of each {@code Kind}. For caches:
  *       {@code CachePlans}, {@code Draws} and {@code CacheSettings} (options), {@code Values} (what
  *       loaders return, and how it must be stored).
+ *   <li>{@code CacheWorld} has a {@code CacheServer}, and {@code CacheProcess}es with {@code
+ *       CacheLoaders}. {@code CacheOperations} makes the calls, {@code CacheCall} checks each, and
+ *       {@code CacheFinalChecks} ends the run.
+ *   <li>{@code LeaseWorld} has {@code LeaseServers}, {@code LeaseProcess}es and a {@code
+ *       FencedRegister}. {@code LeaseOperations} follows one of the {@code LeasePlans}, {@code
+ *       LeaseHistory} checks the leases, and {@code LeaseFinalChecks} ends the run.
  *   <li>Runs with many keys extend {@code FleetWorld} ({@code Pod}, {@code FleetPlans}, {@code
  *       FleetMutations}): {@code InvalidationWorld}, {@code OutboxWorld} and {@code
  *       ChangeLogWorld}, checked by {@code Source} and {@code MarkerLifetimes}; {@code LimitWorld},

@@ -151,12 +151,12 @@ final class SimulationTest {
     World world = Simulator.run(Worlds.REDLOCK, 1, null, false);
 
     assertThat(world.servers)
-        .filteredOn(server -> server.state(LeaseWorld.COUNTERS) != null)
+        .filteredOn(server -> server.state(LeaseServers.COUNTERS) != null)
         .hasSize(3)
         .allSatisfy(
             server ->
-                assertThat(requireNonNull(server.state(LeaseWorld.COUNTERS)).fields())
-                    .containsOnlyKeys(LeaseWorld.BUCKETS));
+                assertThat(requireNonNull(server.state(LeaseServers.COUNTERS)).fields())
+                    .containsOnlyKeys(LeaseServers.BUCKETS));
   }
 
   /** Worlds in which nothing goes wrong, or nobody gets anything, would show nothing. */

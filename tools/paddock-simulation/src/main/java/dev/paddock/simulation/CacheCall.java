@@ -1,0 +1,186 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.CacheSettings.FALLBACK;
+
+import dev.paddock.CallOptions;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call to a simulated cache. It must be answered once, in time, and with no invalidated value.
+ */
+final class CacheCall {
+  private final CacheWorld world;
+  private final CacheProcess process;
+  private final String what;
+  private final long beganNanos;
+  private final long beganClock;
+  private final long beganFrozen;
+  private final long ownFloor;
+  private final long fleetFloor;
+  private final long age;
+  private final boolean enabled;
+  private int answers;
+
+  CacheCall(CacheWorld world, CacheProcess process, String what) {
+    this.world = world;
+    this.process = process;
+    this.what = what;
+    this.beganNanos = world.clockwork.now();
+    this.fleetFloor = world.truth.floor();
+    this.age = world.truth.age();
+    this.ownFloor = process.ownFloor();
+    this.enabled = process.opened().isEnabled();
+    this.beganClock = process.machine.nanoTime();
+    this.beganFrozen = process.machine.frozenNanos();
+    world.trace.add(process.name, process.machine, () -> what);
+  }
+
+  long beganNanos() {
+    return beganNanos;
+  }
+
+  /** Whether a live process still waits for the answer. */
+  boolean isPending() {
+    return answers == 0 && !process.machine.isDead();
+  }
+
+  void checkAnswered() {
+    if (isPending()) {
+      world.violate(Invariant.I13, what + " of " + process.name + " was never answered");
+    }
+  }
+
+  void onAnswer(@Nullable Object value, @Nullable Throwable error) {
+    world.trace.add(
+        process.name,
+        process.machine,
+        () -> what + " is answered: " + (error == null ? value : error));
+    if (++answers > 1) {
+      world.violate(
+          Invariant.I13, what + " of " + process.name + " was answered " + answers + " times");
+    }
+  }
+
+  private long tookNanos() {
+    return process.machine.nanoTime() - beganClock - (process.machine.frozenNanos() - beganFrozen);
+  }
+
+  /**
+   * The oldest version that it may return. A process's own invalidations count in an outage too.
+   */
+  private long floor() {
+    if (age != world.truth.age()) {
+      return 0;
+    }
+    return process.storeFailedSince(beganNanos) ? ownFloor : Math.max(ownFloor, fleetFloor);
+  }
+
+  void checkValue(@Nullable String value) {
+    long floor = floor();
+    if (value == null) {
+      boolean possible = false;
+      for (long version = Math.max(1, floor); version <= world.truth.version(); version++) {
+        possible |= world.values.isAbsent(version);
+      }
+      if (!possible) {
+        world.violate(
+            Invariant.I9, what + " found no value, but there was one since version " + floor);
+      }
+      return;
+    }
+    if (value.equals(FALLBACK)) {
+      return;
+    }
+    long version = Values.versionOf(value);
+    if (version < floor) {
+      world.violate(
+          Invariant.I9,
+          what
+              + " of "
+              + process.name
+              + " returned version "
+              + version
+              + "; an invalidation of version "
+              + floor
+              + " had returned before it began");
+    }
+    if (version < 1 || version > world.truth.version()) {
+      world.violate(
+          Invariant.I9, what + " returned version " + version + ", which was never written");
+    }
+  }
+
+  /**
+   * Checks that a lookup that found nothing has not missed a fresh value, whose load began at that
+   * time.
+   */
+  void checkMiss(long loadStartMillis) {
+    // What was fresh when it was read may not be after a freeze.
+    boolean frozen = process.machine.frozenNanos() > beganFrozen;
+    if (!world.plan.has(Kind.SERVER_STEP)
+        && !world.settings.tagged
+        && !world.settings.twoSchemas
+        && enabled
+        && !frozen
+        && !process.distrusts(loadStartMillis, beganNanos)
+        && world.server.isFreshSince(beganNanos)) {
+      world.violate(
+          Invariant.I14,
+          "lookup of " + process.name + " found nothing while a fresh value was there");
+    }
+  }
+
+  /** Each chunk waits for its own load, and for one before it that may hang. */
+  void checkBulkWait(int keys, CallOptions<String, String> options) {
+    int chunks = (keys + world.config().maxBulkSize() - 1) / world.config().maxBulkSize();
+    checkWait(
+        options,
+        options
+            .maxWait()
+            .plus(world.settings.commandTimeout.multipliedBy(8))
+            .plus(world.config().maxLoadTime().multipliedBy(3))
+            .multipliedBy(chunks));
+  }
+
+  void checkWait(CallOptions<String, String> options) {
+    boolean loaded = process.loaders.loadedSince(beganNanos);
+    checkWait(
+        options,
+        options
+            .maxWait()
+            .plus(world.settings.commandTimeout.multipliedBy(4))
+            .plus(loaded ? world.config().maxLoadTime() : Duration.ZERO));
+  }
+
+  private void checkWait(CallOptions<String, String> options, Duration cap) {
+    // A call that goes straight to its loader takes as long as that does.
+    if (enabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
+      world.violate(
+          Invariant.I11,
+          what
+              + " of "
+              + process.name
+              + " took "
+              + tookNanos() / 1_000_000
+              + " ms, more than "
+              + cap.toMillis());
+    }
+  }
+
+  /** Checks the answer of a read. */
+  CompletableFuture<@Nullable String> read(CompletableFuture<@Nullable String> future) {
+    return future.whenComplete(
+        (value, error) -> {
+          onAnswer(value, error);
+          if (error == null) {
+            checkValue(value);
+          }
+        });
+  }
+}

@@ -1,0 +1,284 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.CacheSettings.TAG;
+import static dev.paddock.simulation.CacheWorld.KEY;
+
+import dev.paddock.Cache;
+import dev.paddock.CallOptions;
+import dev.paddock.Lookup;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** What applications do in a cache simulation. A {@link CacheCall} checks each answer. */
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
+final class CacheOperations {
+  /** What bulk reads ask for besides: loaded and waited for, but not checked by themselves. */
+  private static final List<String> OTHERS = List.of("l", "m", "n");
+
+  private static final int MANY = 3;
+
+  private final CacheWorld world;
+  private final CacheServer server;
+  private final CacheSettings settings;
+  private final Draws draws;
+  private final Truth truth;
+  private final Values values;
+  private final List<CacheCall> calls = new ArrayList<>();
+
+  CacheOperations(CacheWorld world) {
+    this.world = world;
+    server = world.server;
+    settings = world.settings;
+    draws = world.draws;
+    truth = world.truth;
+    values = world.values;
+  }
+
+  /** Records the start of a call. */
+  CacheCall begin(CacheProcess process, String what) {
+    CacheCall call = new CacheCall(world, process, what);
+    calls.add(call);
+    return call;
+  }
+
+  boolean allAnswered() {
+    return calls.stream().noneMatch(CacheCall::isPending);
+  }
+
+  void checkAllAnswered() {
+    calls.forEach(CacheCall::checkAnswered);
+  }
+
+  /** Runs one step of the plan, unless the process is still starting or is frozen. */
+  void run(CacheProcess process, Step step) {
+    if (!process.isOpen() || process.machine.isFrozen()) {
+      if (step.kind() == Kind.CHANGE) {
+        truth.change();
+      }
+      return;
+    }
+    Cache<String, String> cache = process.opened();
+    CallOptions<String, String> options = settings.drawCall(cache.options());
+    switch (step.kind()) {
+      case GET -> get(process, options);
+      case GET_FRESH -> get(process, options.alwaysFresh());
+      case GET_MANY -> {
+        for (int i = 0; i < MANY; i++) {
+          get(process, settings.drawCall(cache.options()));
+        }
+      }
+      case GET_AGAIN ->
+          get(process, options).whenComplete((value, error) -> get(process, options.alwaysFresh()));
+      case GET_ALL -> getAll(process, (int) step.amount(), options);
+      case GET_OWN -> getWithOwnLoader(process, step.amount());
+      case GET_IF_PRESENT -> {
+        draws.use("Cache.getIfPresentAsync");
+        CacheCall call = begin(process, "get if present");
+        cache
+            .getIfPresentAsync(KEY)
+            .whenComplete(
+                (value, error) -> {
+                  call.onAnswer(value, error);
+                  if (value != null) {
+                    call.checkValue(value);
+                  }
+                });
+      }
+      case DISABLE -> {
+        if (draws.on("Cache.setEnabled")) {
+          cache.setEnabled(false);
+          world.clockwork.after(step.amount() * 400_000, () -> cache.setEnabled(true));
+        }
+      }
+      case CLOSE -> {
+        CacheCall call = begin(process, "close");
+        process.close().whenComplete(call::onAnswer);
+        world.replace(step.who()).open();
+      }
+      case FOREIGN_PUT -> {
+        change();
+        server.plainCommand("SET", server.valueKey.bytes(), values.foreign(truth.version()));
+      }
+      case FOREIGN_EVICT -> server.plainCommand("DEL", server.valueKey.bytes());
+      case LOOKUP -> lookup(process, cache);
+      case CHANGE -> change();
+      case INVALIDATE, INVALIDATE_ALL, INVALIDATE_TAG, CLEAR -> invalidate(process, step);
+      case EXPIRE -> {
+        draws.use("Cache.expireAsync");
+        change();
+        CacheCall call = begin(process, "expire");
+        cache.expireAsync(KEY).whenComplete((nothing, error) -> call.onAnswer(null, error));
+      }
+      case PUT -> put(process, options);
+      case REFRESH -> {
+        draws.use("Cache.refresh");
+        begin(process, "refresh")
+            .read(cache.refresh(KEY, process.loaders.loader(options), options));
+      }
+      default -> throw new IllegalArgumentException("no operation of caches: " + step);
+    }
+  }
+
+  private void invalidate(CacheProcess process, Step step) {
+    if (step.amount() % 4 > 0) {
+      change();
+    }
+    Kind kind = step.kind();
+    Truth.Begun begun = truth.begin();
+    boolean many = kind == Kind.CLEAR || kind == Kind.INVALIDATE_TAG;
+    if (many && settings.adopted) {
+      clearAdopted(begun, step.amount() * 100_000);
+      return;
+    }
+    boolean byTag = many && settings.tagged;
+    Cache<String, String> cache = process.opened();
+    CacheCall call = begin(process, many && !byTag ? "invalidate" : kind.shown());
+    CompletableFuture<@Nullable Void> done;
+    if (byTag && kind == Kind.CLEAR) {
+      draws.use("Cache.clearAsync");
+      done = cache.clearAsync();
+    } else if (byTag) {
+      draws.use("Cache.invalidateTagAsync");
+      done = cache.invalidateTagAsync(TAG);
+    } else if (kind == Kind.INVALIDATE_ALL) {
+      draws.use("Cache.invalidateAllAsync");
+      done = cache.invalidateAllAsync(List.of(OTHERS.get(0), KEY));
+    } else {
+      draws.use("Cache.invalidateAsync");
+      done = cache.invalidateAsync(KEY);
+    }
+    done.whenComplete(
+        (nothing, error) -> {
+          call.onAnswer(null, error);
+          if (error == null) {
+            process.returned(begun, byTag);
+          }
+        });
+  }
+
+  /** As an application clears or evicts: the lease records first, and the values a while later. */
+  private void clearAdopted(Truth.Begun begun, long pauseNanos) {
+    if (!server.revokeAdoptedLease()) {
+      return;
+    }
+    world.clockwork.after(
+        pauseNanos,
+        () -> {
+          if (server.plainCommand("DEL", server.valueKey.bytes())) {
+            truth.returned(begun);
+          }
+        });
+  }
+
+  private void getWithOwnLoader(CacheProcess process, long amount) {
+    Cache<String, String> cache = process.opened();
+    if (world.config().loader() == null && world.config().bulkLoader() == null) {
+      get(process, cache.options());
+    } else if (amount % 3 == 0) {
+      begin(process, "own refresh").read(cache.refresh(KEY));
+    } else if (amount % 3 == 1 && world.config().bulkLoader() != null) {
+      draws.use("Cache.getAllAsync");
+      begin(process, "own bulk get")
+          .read(
+              cache
+                  .getAllAsync(List.of(OTHERS.get(0), KEY))
+                  .<@Nullable String>thenApply(all -> all.get(KEY)));
+    } else {
+      CacheCall call = begin(process, "own get");
+      call.read(cache.getAsync(KEY))
+          .whenComplete((value, error) -> call.checkBulkWait(1, cache.options()));
+    }
+  }
+
+  /** Changes the row in the source of truth. */
+  void change() {
+    long version = truth.change();
+    world.trace.add("source", () -> "is at version " + version);
+  }
+
+  CompletableFuture<@Nullable String> get(
+      CacheProcess process, CallOptions<String, String> options) {
+    Cache<String, String> cache = process.opened();
+    CacheCall call = begin(process, "get");
+    draws.use("Cache.getAsync");
+    return call.read(cache.getAsync(KEY, process.loaders.loader(options), options))
+        .whenComplete((value, error) -> call.checkWait(options));
+  }
+
+  /** Some of the keys in some order, and the one that is checked among them. */
+  private void getAll(CacheProcess process, int amount, CallOptions<String, String> drawn) {
+    Cache<String, String> cache = process.opened();
+    List<String> keys = new ArrayList<>(OTHERS.subList(0, 1 + amount % OTHERS.size()));
+    keys.add(amount / 3 % (keys.size() + 1), KEY);
+    if (amount % 2 == 0) {
+      Collections.reverse(keys);
+    }
+    CallOptions<String, String> options = amount % 7 == 0 ? drawn.alwaysFresh() : drawn;
+    draws.use("Cache.tryGetAllAsync");
+    CacheCall call = begin(process, "get of " + keys);
+    cache
+        .tryGetAllAsync(keys, process.loaders.bulkLoader(options), options)
+        .whenComplete(
+            (result, error) -> {
+              call.onAnswer(result, error);
+              call.checkBulkWait(keys.size(), options);
+              if (result != null && !result.failures().containsKey(KEY)) {
+                call.checkValue(result.values().get(KEY));
+              }
+            });
+  }
+
+  private void lookup(CacheProcess process, Cache<String, String> cache) {
+    CacheCall call = begin(process, "lookup");
+    draws.use("Cache.lookupAsync");
+    long loadStartMillis = server.loadStartMillis();
+    cache
+        .lookupAsync(KEY)
+        .whenComplete(
+            (found, error) -> {
+              call.onAnswer(found, error);
+              if (error != null) {
+                return;
+              }
+              if (found.isMissing()) {
+                call.checkMiss(loadStartMillis);
+              } else {
+                call.checkValue(found.state() == Lookup.State.ABSENT ? null : found.value());
+              }
+            });
+  }
+
+  private void put(CacheProcess process, CallOptions<String, String> drawn) {
+    draws.use("Cache.putAsync");
+    // A TTL would make a null value a negative entry, which the adopted form does not have.
+    CallOptions<String, String> options = settings.adopted ? process.opened().options() : drawn;
+    change();
+    Truth.Begun begun = truth.beginPut();
+    String value = values.put(begun.version(), world.config(), options);
+    CacheCall call = begin(process, "put of version " + begun.version());
+    process
+        .opened()
+        .putAsync(KEY, value, settings.tagged ? options.tags(TAG) : options)
+        .whenComplete(
+            (nothing, error) -> {
+              call.onAnswer(null, error);
+              if (error == null
+                  && !(world.config().returnWhenQueued()
+                      && process.putFailedSince(call.beganNanos()))) {
+                process.returned(begun, false);
+              } else {
+                // Whether it has happened, and when it will, is open; not for long, it is dated.
+                world.clockwork.after(
+                    Duration.ofSeconds(4).toNanos(), () -> truth.forgetPut(begun));
+              }
+            });
+  }
+}

@@ -1,0 +1,218 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.CacheWorld.KEY;
+import static dev.paddock.simulation.CacheWorld.PROCESSES;
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheEvent;
+import dev.paddock.Paddock;
+import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.RedisTransport;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoreFactory;
+import dev.paddock.spi.StoreOptions;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One process of a cache simulation, from its start to its death. It follows its cache's events to
+ * know which guarantees apply to its calls.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
+final class CacheProcess {
+  /** The timeout for opening the store. */
+  static final Duration OPENING = Duration.ofSeconds(2);
+
+  final String name;
+  final Machine machine;
+  final CacheLoaders loaders;
+  private final CacheWorld world;
+  private final int slot;
+  private final Environment wires;
+  private @Nullable RedisTransport raw;
+  private @Nullable Paddock paddock;
+  private @Nullable Cache<String, String> cache;
+  private int leasedLoads;
+
+  /** When the store last failed a call: such a call shares what a load without the store brings. */
+  private long storeFailedNanos = -1;
+
+  /** The oldest version that its reads may return, while {@link Truth#age} is {@code floorAge}. */
+  private long floor;
+
+  private long floorAge;
+
+  /** The moment at which it last queued an invalidation. */
+  private long queuedMoment;
+
+  /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
+  private long putFailedNanos = -1;
+
+  /** The server's time when the replay queue last had no room for the key; 0 if never. */
+  private long droppedMillis;
+
+  /** Whether a read has since queued the key again, as it does for an adopted value. */
+  private boolean requeued;
+
+  /** When that invalidation was replayed. */
+  private long replayedNanos;
+
+  CacheProcess(CacheWorld world, int slot, Environment wires) {
+    this.world = world;
+    this.slot = slot;
+    this.wires = wires;
+    name = "process" + slot;
+    machine = world.newMachine();
+    loaders = new CacheLoaders(world, name, machine);
+  }
+
+  boolean isOpen() {
+    return cache != null;
+  }
+
+  Cache<String, String> opened() {
+    return requireNonNull(cache);
+  }
+
+  /** Opens the cache, and retries until that succeeds. */
+  void open() {
+    RedisTransport connection = world.server.redis.connect(world.connectionName(slot), wires);
+    raw = connection;
+    RedisFillStore.openAsync(
+            new Wire(machine, connection),
+            machine,
+            new StoreOptions(OPENING, world.settings.commandTimeout))
+        .whenComplete(
+            (store, error) -> {
+              if (machine.isDead()) {
+                return;
+              }
+              if (store == null) {
+                connection.close();
+                world.clockwork.after(Duration.ofMillis(200).toNanos(), this::open);
+                return;
+              }
+              build((environment, options) -> store);
+            });
+  }
+
+  private void build(StoreFactory store) {
+    paddock =
+        world.settings.build(
+            Paddock.newBuilder()
+                .store(world.settings.adopted ? AdoptedForm.over(store) : store)
+                .environment(machine)
+                .closeOnShutdown(false)
+                .listener(this::onEvent));
+    int schema = world.settings.twoSchemas && slot == PROCESSES - 1 ? 1 : 0;
+    cache =
+        world.settings.build(
+            paddock.cache("c", world.values.codec(schema)),
+            (key, context) -> loaders.loader(opened().options()).loadAsync(key, context),
+            (keys, context) -> loaders.bulkLoader(opened().options()).loadAsync(keys, context));
+    world.onCacheBuilt(cache.configuration());
+  }
+
+  CompletableFuture<?> close() {
+    return requireNonNull(paddock).closeAsync();
+  }
+
+  void kill() {
+    machine.kill();
+    if (raw != null) {
+      raw.close();
+    }
+  }
+
+  private void onEvent(CacheEvent event) {
+    world.trace.add(name, machine, event::toString);
+    if (event instanceof CacheEvent.LoadStarted started
+        && started.leased()
+        && started.key().endsWith(KEY)) {
+      leasedLoads++;
+    } else if (event instanceof CacheEvent.StoreFailed put && put.operation().equals("PUT")) {
+      putFailedNanos = world.clockwork.now();
+    } else if (event instanceof CacheEvent.InvalidationQueued queued) {
+      queuedMoment = world.truth.begin().moment();
+      requeued &= !queued.key().endsWith(KEY);
+    } else if (event instanceof CacheEvent.InvalidationOverflow overflow
+        && overflow.key().endsWith(KEY)) {
+      droppedMillis = world.server.redis.clockMillis();
+      requeued = false;
+      replayedNanos = Long.MAX_VALUE;
+    } else if (event instanceof CacheEvent.Outdated outdated && outdated.key().endsWith(KEY)) {
+      requeued = true;
+    } else if (event instanceof CacheEvent.InvalidationReplayed replayed
+        && replayed.key().endsWith(KEY)
+        && requeued) {
+      replayedNanos = Math.min(replayedNanos, world.clockwork.now());
+    } else if (event instanceof CacheEvent.OutageServed) {
+      storeFailedNanos = world.clockwork.now();
+    } else if (event instanceof CacheEvent.StoreFailed failed
+        && (failed.operation().equals("GET")
+            || failed.operation().equals("MGET")
+            || failed.operation().equals("RAISE")
+            || failed.operation().equals("GET_OR_ACQUIRE"))) {
+      storeFailedNanos = world.clockwork.now();
+    }
+  }
+
+  /** How many loads of the observed key it has started under a lease. */
+  int leasedLoads() {
+    return leasedLoads;
+  }
+
+  boolean storeFailedSince(long nanos) {
+    return storeFailedNanos >= nanos;
+  }
+
+  boolean putFailedSince(long nanos) {
+    return putFailedNanos >= nanos;
+  }
+
+  /** Whether a call may take a value for older than an invalidation that was dropped here. */
+  boolean distrusts(long loadStartMillis, long callNanos) {
+    if (droppedMillis == 0) {
+      return false;
+    }
+    if (world.settings.adopted) {
+      // Such a value has no load time.
+      return callNanos <= replayedNanos;
+    }
+    // Each clock may be 1% off, and the process knows the server's only within a round trip.
+    long driftMillis = (world.server.redis.clockMillis() - droppedMillis) / 50;
+    Duration margin =
+        world.config().tagSkew().plus(world.config().holdOff()).plus(world.settings.commandTimeout);
+    return loadStartMillis <= droppedMillis + driftMillis + margin.toMillis();
+  }
+
+  /** The oldest version that a read may return, given this process's own writes. */
+  long ownFloor() {
+    return floorAge == world.truth.age() ? floor : 0;
+  }
+
+  /** An invalidation or a put of this process has returned. */
+  void returned(Truth.Begun begun, boolean byTag) {
+    long certain = world.truth.certain(begun);
+    if (begun.age() == world.truth.age()) {
+      floor = floorAge == world.truth.age() ? Math.max(floor, certain) : certain;
+      floorAge = world.truth.age();
+    }
+    if (world.config().returnWhenQueued() && queuedMoment > begun.moment()) {
+      return;
+    }
+    Duration late = CacheSettings.lag(world.config(), byTag);
+    if (late.isZero()) {
+      world.truth.raise(begun, certain);
+    } else {
+      world.clockwork.after(late.toNanos(), () -> world.truth.raise(begun, certain));
+    }
+  }
+}

@@ -1,0 +1,136 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.CacheWorld.KEY;
+
+import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.RedisReplyException;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.KeyState;
+import dev.paddock.testkit.RedisRequest;
+import org.jspecify.annotations.Nullable;
+
+/** The Redis of a cache simulation, and the {@link FillRules} that check its one observed key. */
+final class CacheServer {
+  final InMemoryRedis redis;
+  final StoreKey valueKey;
+  private final World world;
+  private final CacheSettings settings;
+
+  /** Null until a request has named the key's lease record. */
+  private @Nullable FillRules rules;
+
+  CacheServer(World world, CacheSettings settings) {
+    this.world = world;
+    this.settings = settings;
+    redis = world.servers.get(0);
+    valueKey = settings.redisKey(KEY);
+  }
+
+  void before(RedisRequest request) {
+    if (rules == null && request.keys().size() == 2 && concerns(request)) {
+      rules =
+          new FillRules(
+              world, redis, valueKey, StoreKey.of(request.keys().get(1)), settings.adopted);
+    }
+    if (rules != null) {
+      rules.before(request);
+    }
+  }
+
+  void after(RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
+    if (rules != null && concerns(request)) {
+      rules.after(request, reply, error);
+    }
+  }
+
+  /** Other keys have no rules of their own; MGET changes nothing. */
+  private boolean concerns(RedisRequest request) {
+    return request.keys().isEmpty()
+        || (!request.name().equals("MGET") && StoreKey.of(request.keys().get(0)).equals(valueKey));
+  }
+
+  /** Records that the server has lost its data, or has gone back to older data. */
+  void forgot(boolean rolledBack) {
+    if (rules != null) {
+      if (rolledBack) {
+        rules.rolledBack();
+      } else {
+        rules.forgot();
+      }
+    }
+  }
+
+  void clockSteps() {
+    if (rules != null) {
+      rules.clockSteps();
+    }
+  }
+
+  /** Evicts the tag markers, the lease or the value. A replica evicts nothing by itself. */
+  void evict(Step step) {
+    if (rules != null && !redis.isReadOnly()) {
+      if (settings.tagged && step.amount() % 3 > 0) {
+        redis.snapshot().keySet().stream()
+            .filter(
+                key -> key.toString().startsWith(step.amount() % 3 == 1 ? "pdk:tag:" : "pdk:all:"))
+            .forEach(key -> redis.command("DEL", key.bytes()));
+      } else if (step.amount() % 2 == 0) {
+        redis.command("DEL", rules.record().bytes());
+        rules.forgot();
+      } else {
+        redis.command("DEL", valueKey.bytes());
+      }
+    }
+  }
+
+  /**
+   * Deletes an adopted value's lease record, as an application does; false if the server refuses.
+   */
+  boolean revokeAdoptedLease() {
+    if (!plainCommand("DEL", AdoptedForm.leaseKey(valueKey.bytes()))) {
+      return false;
+    }
+    if (rules != null) {
+      rules.forgot();
+    }
+    return true;
+  }
+
+  /** A command on the application's own connection; false if the server refuses it. */
+  boolean plainCommand(Object... words) {
+    try {
+      redis.command(words);
+    } catch (RedisReplyException e) {
+      return false;
+    }
+    world.trace.add("app", () -> words[0] + " " + Texts.text((byte[]) words[1]));
+    return true;
+  }
+
+  /** When the load of the stored value began, by its header; 0 if it has none. */
+  long loadStartMillis() {
+    KeyState state = redis.state(valueKey);
+    String text = state == null ? null : state.string();
+    return text == null || FillRules.Header.of(state) == null
+        ? 0
+        : Long.parseLong(text.substring(32, 48));
+  }
+
+  /** Whether the value has been fresh since that time, and stays so for another second. */
+  boolean isFreshSince(long nanos) {
+    return rules != null && rules.freshSinceNanos() <= nanos && rules.isFreshFor(1_000);
+  }
+
+  /** Checks that the server has granted a lease for each of these loads. */
+  void checkGranted(int loads) {
+    if (rules != null && loads > rules.granted()) {
+      world.violate(
+          Invariant.I10, loads + " loads under a lease, but only " + rules.granted() + " grants");
+    }
+  }
+}

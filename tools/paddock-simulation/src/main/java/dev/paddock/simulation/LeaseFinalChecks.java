@@ -1,0 +1,132 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.Lease;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The end of a lock simulation. Once the faults have stopped, every process must get the lock, and
+ * nothing may be left behind.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
+final class LeaseFinalChecks {
+  private final World world;
+  private final List<LeaseProcess> processes;
+  private final LeaseServers servers;
+  private final LeaseOperations operations;
+  private final LeaseHistory history;
+  private final FencedRegister register;
+
+  LeaseFinalChecks(
+      World world,
+      List<LeaseProcess> processes,
+      LeaseServers servers,
+      LeaseOperations operations,
+      LeaseHistory history,
+      FencedRegister register) {
+    this.world = world;
+    this.processes = processes;
+    this.servers = servers;
+    this.operations = operations;
+    this.history = history;
+    this.register = register;
+  }
+
+  void run() {
+    if (!world.within(
+        Duration.ofSeconds(90),
+        () -> allOpen() && history.allAnswered() && (!servers.redlock || servers.allVote()))) {
+      history.checkAllAnswered();
+      if (!world.isOver()) {
+        world.violate(
+            Invariant.I6,
+            "after all was well: all open "
+                + allOpen()
+                + ", all answered "
+                + history.allAnswered());
+      }
+      return;
+    }
+    checkAcquirable();
+    if (!world.isOver()) {
+      checkHoldEndsOnTime();
+    }
+    if (!world.isOver()) {
+      checkAtRest();
+    }
+    if (!world.isOver()) {
+      register.checkLinearizable();
+      history.checkLinearizable();
+    }
+  }
+
+  private boolean allOpen() {
+    return processes.stream().allMatch(LeaseProcess::isOpen);
+  }
+
+  private void checkAcquirable() {
+    for (LeaseProcess process : processes) {
+      CompletableFuture<Lease> granted = operations.acquirePatiently(process);
+      granted.thenAccept(lease -> operations.release(process, lease, Duration.ZERO));
+      if (!world.within(Duration.ofSeconds(30), granted::isDone)) {
+        world.violate(Invariant.I6, process.name + " gets no lease although all is well");
+        return;
+      }
+    }
+  }
+
+  /** A waiter starts at the end of a short hold, well before its next poll or the lease's end. */
+  private void checkHoldEndsOnTime() {
+    // Delayed and duplicated messages have arrived by then.
+    world.within(Duration.ofSeconds(5), () -> false);
+    LeaseProcess holder = processes.get(0);
+    LeaseProcess waiter = processes.get(world.random.nextInt(processes.size()));
+    CompletableFuture<Lease> first = operations.acquirePatiently(holder);
+    if (!world.within(Duration.ofSeconds(30), first::isDone)) {
+      world.violate(Invariant.I6, holder.name + " gets no lease although all is well");
+      return;
+    }
+    CompletableFuture<Lease> next = operations.acquirePatiently(waiter);
+    next.thenAccept(lease -> operations.release(waiter, lease, Duration.ZERO));
+    world.within(Duration.ofMillis(20), () -> false);
+    Duration hold = Duration.ofMillis((long) Math.pow(200, world.random.nextDouble()));
+    operations.release(holder, first.join(), hold);
+    if (!world.within(hold.plusMillis(300), next::isDone)) {
+      world.violate(
+          Invariant.I21,
+          waiter.name + " still waits 300 ms after a hold of " + hold.toMillis() + " ms");
+    }
+  }
+
+  private boolean isIdle() {
+    return processes.stream().noneMatch(LeaseProcess::hasScheduledActions) && !history.isHeld();
+  }
+
+  private void checkAtRest() {
+    // The last writes of users, and the leases that nobody gave back, are over by then.
+    world.within(Duration.ofSeconds(3), this::isIdle);
+    // While it is open, a store of several servers looks after them; so it is closed first.
+    for (LeaseProcess process : processes) {
+      process.opened().close();
+    }
+    world.within(Duration.ofMinutes(20), () -> false);
+    Map<String, Integer> left = new HashMap<>();
+    for (LeaseProcess process : processes) {
+      if (process.machine.pendingTimers() > 0) {
+        left.put(process.name, process.machine.pendingTimers());
+      }
+    }
+    if (!left.isEmpty()) {
+      world.violate(Invariant.I12, "timers at rest: " + left);
+    }
+    servers.checkAtRest();
+    history.checkLossesReported();
+  }
+}

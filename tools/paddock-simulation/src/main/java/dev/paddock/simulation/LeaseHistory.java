@@ -1,0 +1,353 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.LeaseServers.LONGEST;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseOptions;
+import dev.paddock.LeaseOutcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records every acquire and lease of a lock simulation, and checks mutual exclusion, token order,
+ * minimum holds and loss notifications.
+ */
+final class LeaseHistory {
+  private final World world;
+  private final LeaseServers servers;
+  private final List<Held> held = new ArrayList<>();
+  private final List<Held> alive = new ArrayList<>();
+  private final List<Attempt> attempts = new ArrayList<>();
+  private final Set<Long> tokens = new HashSet<>();
+  private final Map<LeaseProcess, Long> greatestTokens = new HashMap<>();
+  private final List<Linearizability.Operation<String>> grantHistory = new ArrayList<>();
+  private long greatestReturned;
+  private long brokenNanos = -1;
+  private long forgotNanos = -1;
+
+  LeaseHistory(World world, LeaseServers servers) {
+    this.world = world;
+    this.servers = servers;
+  }
+
+  /** Records the start of an acquire. The caller passes the answer to the result. */
+  Attempt begin(LeaseProcess process, LeaseOptions options) {
+    Attempt attempt = new Attempt(process, options);
+    attempts.add(attempt);
+    return attempt;
+  }
+
+  void onExtended(long token) {
+    for (Held mine : held) {
+      if (mine.lease.fencingToken() == token) {
+        mine.noteValidity();
+      }
+    }
+  }
+
+  /** Records the start of a release, and returns the callback for its result. */
+  BiConsumer<@Nullable LeaseOutcome, @Nullable Throwable> beginRelease(
+      Lease lease, Duration delay) {
+    Held mine = held.stream().filter(each -> each.lease.equals(lease)).findFirst().orElseThrow();
+    mine.released = true;
+    mine.releasedNanos = world.clockwork.now();
+    mine.holdEndNanos = Math.max(mine.holdEndNanos, world.clockwork.now() + withoutDrift(delay));
+    servers.allowReleaseDelay(lease.uniqueId(), delay);
+    return (outcome, error) -> {
+      mine.holdConfirmed = outcome == LeaseOutcome.RELEASED;
+      if (error != null) {
+        world.violate(Invariant.I13, "a release failed with " + error);
+      }
+      if (lease.isValid()) {
+        world.violate(Invariant.I8, lease.fencingToken() + " is valid after its release");
+      }
+    };
+  }
+
+  /** Records that a server has lost data, which only Redlock tolerates. */
+  void onDataLost() {
+    forgotNanos = world.clockwork.now();
+    if (!servers.redlock) {
+      breakPromises();
+    }
+  }
+
+  /** Exempts the current leases from the checks, after a fault that the guarantees don't cover. */
+  void breakPromises() {
+    held.forEach(mine -> mine.promised = false);
+    // This also exempts grants whose replies are still on their way.
+    brokenNanos = world.clockwork.now();
+  }
+
+  int grants() {
+    return held.size();
+  }
+
+  boolean allAnswered() {
+    for (Attempt attempt : attempts) {
+      if (attempt.answers == 0 && !attempt.process.machine.isDead()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether a live process has a valid lease. */
+  boolean isHeld() {
+    return held.stream().anyMatch(mine -> !mine.process.machine.isDead() && mine.isAlive());
+  }
+
+  void checkAllAnswered() {
+    for (Attempt attempt : attempts) {
+      if (attempt.answers == 0 && !attempt.process.machine.isDead()) {
+        world.violate(
+            Invariant.I13, "an acquire of " + attempt.process.name + " was never answered");
+      }
+    }
+  }
+
+  /** Checks that a majority of the servers backs each lease that its holder considers valid. */
+  void checkValidity() {
+    alive.removeIf(mine -> !mine.promised || !mine.isAlive() || mine.process.machine.isDead());
+    for (Held mine : alive) {
+      mine.validNanos = world.clockwork.now();
+      int votes = servers.votesFor(mine.lease.uniqueId());
+      if (votes <= servers.nodes / 2) {
+        world.violate(
+            Invariant.I8,
+            mine.process.name
+                + " takes "
+                + mine.lease.fencingToken()
+                + " for valid, "
+                + mine.lease.remaining().toMillis()
+                + " ms yet, which "
+                + votes
+                + " of "
+                + servers.nodes
+                + " servers know");
+      }
+    }
+  }
+
+  /** Checks that each lease was either released or reported as lost. */
+  void checkLossesReported() {
+    for (Held mine : held) {
+      if (!mine.released && !mine.lossReported && !mine.process.machine.isDead()) {
+        world.violate(
+            Invariant.I8,
+            mine.process.name + " was never told that " + mine.lease.fencingToken() + " is lost");
+      }
+    }
+  }
+
+  /** Each lease ends at some time after it was last seen to be valid; without a promise, at any. */
+  void checkLinearizable() {
+    List<Linearizability.Operation<String>> history = new ArrayList<>(grantHistory);
+    for (Held mine : held) {
+      String id = mine.lease.uniqueId();
+      history.add(
+          new Linearizability.Operation<>(
+              mine.process.name + " ends " + mine.lease.fencingToken(),
+              mine.promised ? mine.validNanos : 0,
+              Long.MAX_VALUE,
+              (state, open) -> state.equals(id) ? "" : null));
+    }
+    String wrong = Linearizability.check("", history);
+    if (wrong != null) {
+      world.violate(Invariant.I1, "the history of leases has no order: " + wrong);
+    }
+  }
+
+  private static long withoutDrift(Duration hold) {
+    return hold.toNanos() * 99 / 100 - 2_000_000;
+  }
+
+  private void checkHoldIsOver(Held earlier, Held next) {
+    long earlyNanos = earlier.holdEndNanos - world.clockwork.now();
+    // A Redlock server that forgot a hold votes again after the longest lease.
+    boolean forgotten =
+        forgotNanos >= 0 && world.clockwork.now() - earlier.releasedNanos > withoutDrift(LONGEST);
+    if (earlier.holdConfirmed
+        && earlier.promised
+        && next.promised
+        && next.lease.isValid()
+        && earlyNanos > 0
+        && !(servers.redlock && forgotten)) {
+      world.violate(
+          Invariant.I21,
+          "the minimum hold of "
+              + earlier.lease.fencingToken()
+              + " ended "
+              + earlyNanos / 1_000_000
+              + " ms early");
+    }
+  }
+
+  /** A lease that a process was given. */
+  private final class Held {
+    final LeaseProcess process;
+    final Lease lease;
+    final long grantedFrozen;
+
+    /** Whether the guarantees apply to it; see {@link LeaseHistory#breakPromises}. */
+    boolean promised = true;
+
+    boolean lossReported;
+    boolean released;
+    long validNanos;
+    long releasedNanos;
+
+    /** Until when its minimum hold lasts at least, and whether the store has confirmed that. */
+    long holdEndNanos;
+
+    boolean holdConfirmed;
+    private long validUntilClock;
+
+    Held(LeaseProcess process, Lease lease, long beganFrozen) {
+      this.process = process;
+      this.lease = lease;
+      this.grantedFrozen = beganFrozen;
+      // The process may have been stopped on the way to its caller.
+      this.validNanos = lease.isValid() ? world.clockwork.now() : 0;
+      noteValidity();
+    }
+
+    boolean isAlive() {
+      return !released && lease.isValid();
+    }
+
+    void noteValidity() {
+      validUntilClock = process.machine.nanoTime() + lease.remaining().toNanos();
+    }
+
+    void onLost() {
+      lossReported = true;
+      world.trace.add(
+          process.name, process.machine, () -> "is told that " + lease.fencingToken() + " is lost");
+      boolean wasFrozen = process.machine.frozenNanos() > grantedFrozen;
+      long late = process.machine.nanoTime() - validUntilClock;
+      if (promised && !wasFrozen && !released && late > 0) {
+        world.violate(
+            Invariant.I8,
+            process.name + " was told of the loss of " + lease.fencingToken() + " too late");
+      }
+    }
+  }
+
+  /** One call of {@code tryAcquire}. */
+  final class Attempt {
+    private final LeaseProcess process;
+    private final Duration waitTime;
+    private final long beganNanos = world.clockwork.now();
+    private final long beganClock;
+    private final long beganFrozen;
+    private final long before = greatestReturned;
+    private final long ownBefore;
+    private final Duration hold;
+    private int answers;
+
+    private Attempt(LeaseProcess process, LeaseOptions options) {
+      this.process = process;
+      this.waitTime = options.waitTime();
+      this.hold = options.holdAtLeast();
+      this.ownBefore = greatestTokens.getOrDefault(process, 0L);
+      this.beganClock = process.machine.nanoTime();
+      this.beganFrozen = process.machine.frozenNanos();
+    }
+
+    @SuppressWarnings("NullableOptional") // As stages bring it.
+    void onAnswer(@Nullable Optional<Lease> lease, @Nullable Throwable error) {
+      world.trace.add(
+          process.name,
+          process.machine,
+          () ->
+              "acquire is answered: "
+                  + (error != null
+                      ? error
+                      : lease != null && lease.isPresent()
+                          ? lease.get().fencingToken()
+                              + " of "
+                              + lease.get().uniqueId().substring(0, 6)
+                          : "held by another"));
+      if (++answers > 1) {
+        world.violate(Invariant.I13, "an acquire of " + process.name + " was answered twice");
+      }
+      long took =
+          process.machine.nanoTime() - beganClock - (process.machine.frozenNanos() - beganFrozen);
+      long cap =
+          waitTime.plus(process.commandTimeout.multipliedBy(servers.redlock ? 6 : 3)).toNanos();
+      if (took > cap) {
+        world.violate(
+            Invariant.I11,
+            "an acquire of "
+                + process.name
+                + " took "
+                + took / 1_000_000
+                + " ms, more than "
+                + cap / 1_000_000);
+      }
+      if (lease != null && lease.isPresent()) {
+        onGrant(lease.get());
+      }
+    }
+
+    private void onGrant(Lease lease) {
+      Held mine = new Held(process, lease, beganFrozen);
+      mine.promised = beganNanos > brokenNanos;
+      mine.holdEndNanos = beganNanos + withoutDrift(hold);
+      for (Held other : held) {
+        checkHoldIsOver(other, mine);
+        if (other.promised
+            && mine.promised
+            && other.isAlive()
+            && lease.isValid()
+            && !other.process.machine.isDead()) {
+          world.violate(
+              Invariant.I1,
+              "two leases are valid: "
+                  + other.lease.fencingToken()
+                  + " of "
+                  + other.process.name
+                  + " and "
+                  + lease.fencingToken()
+                  + " of "
+                  + process.name);
+        }
+      }
+      long token = lease.fencingToken();
+      boolean certain = servers.redlock || !world.plan.has(Kind.SERVER_STEP);
+      if (certain && !tokens.add(token)) {
+        world.violate(Invariant.I2, "token " + token + " was granted twice");
+      }
+      if (certain && token <= before) {
+        world.violate(Invariant.I3, "token " + token + " after " + before + " had been returned");
+      }
+      if (token <= ownBefore) {
+        world.violate(Invariant.I3, process.name + " got token " + token + " after " + ownBefore);
+      }
+      greatestTokens.merge(process, token, Math::max);
+      greatestReturned = Math.max(greatestReturned, token);
+      held.add(mine);
+      alive.add(mine);
+      lease.onLost(mine::onLost);
+      grantHistory.add(
+          new Linearizability.Operation<>(
+              process.name + " gets " + token,
+              beganNanos,
+              world.clockwork.now(),
+              (state, open) -> state.isEmpty() ? lease.uniqueId() : null));
+    }
+  }
+}

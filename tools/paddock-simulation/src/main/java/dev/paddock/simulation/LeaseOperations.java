@@ -1,0 +1,133 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static dev.paddock.simulation.LeaseServers.LONGEST;
+import static dev.paddock.simulation.LeaseServers.NAME;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseOptions;
+import dev.paddock.simulation.LeaseHistory.Attempt;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * What applications do in a lock simulation: acquire, write to the register, extend and release.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
+final class LeaseOperations {
+  private final World world;
+  private final LeaseHistory history;
+  private final FencedRegister register;
+
+  LeaseOperations(World world, LeaseHistory history, FencedRegister register) {
+    this.world = world;
+    this.history = history;
+    this.register = register;
+  }
+
+  /** Runs one step of the plan, unless the process is still starting or is frozen. */
+  void run(LeaseProcess process, Step step) {
+    if (!process.isOpen() || process.machine.isFrozen()) {
+      return;
+    }
+    if (step.kind() == Kind.READ_REGISTER) {
+      register.read(process);
+      return;
+    }
+    boolean orderly = step.kind() == Kind.RUN;
+    LeaseOptions options = options(step);
+    world.trace.add(
+        process.name,
+        process.machine,
+        () ->
+            "acquires for "
+                + options.leaseTime().toMillis()
+                + " ms, waiting "
+                + options.waitTime().toMillis()
+                + ", holding at least "
+                + options.holdAtLeast().toMillis()
+                + (options.holdTimeMax() == null ? "" : ", renewed"));
+    Attempt attempt = history.begin(process, options);
+    process
+        .opened()
+        .tryAcquireAsync(NAME, options)
+        .whenComplete(
+            (lease, error) -> {
+              attempt.onAnswer(lease, error);
+              if (lease != null && lease.isPresent()) {
+                use(process, lease.get(), orderly);
+              }
+            });
+  }
+
+  private LeaseOptions options(Step step) {
+    LeaseOptions options =
+        LeaseOptions.defaults()
+            .leaseTime(Duration.ofMillis(100 + step.amount()))
+            .waitTime(
+                step.amount() % 3 == 0
+                    ? Duration.ZERO
+                    : Duration.ofMillis(world.random.nextInt(1, 1_500)));
+    if (step.amount() % 5 == 0) {
+      options = options.holdAtLeast(Duration.ofMillis(world.random.nextInt(1, 1_500)));
+    }
+    return step.amount() % 2 == 0 ? options.renewFor(Duration.ofSeconds(3)) : options;
+  }
+
+  /**
+   * Schedules work under a lease. Unless the holder is orderly, it may write long after the lease
+   * has ended.
+   */
+  private void use(LeaseProcess process, Lease lease, boolean orderly) {
+    int writes = world.random.nextInt(3);
+    for (int i = 0; i < writes; i++) {
+      long delay = Duration.ofMillis(world.random.nextInt(1, orderly ? 60 : 2_500)).toNanos();
+      process.schedule(delay, () -> register.write(process, lease));
+    }
+    if (orderly || world.random.nextInt(4) > 0) {
+      long delay = Duration.ofMillis(world.random.nextInt(1, orderly ? 100 : 1_500)).toNanos();
+      // Some holds are shorter than a round trip, and some longer than the longest lease.
+      long holdMillis =
+          world.random.nextInt(8) == 0 ? (long) Math.pow(3_000, world.random.nextDouble()) : 0;
+      process.schedule(delay, () -> release(process, lease, Duration.ofMillis(holdMillis)));
+    } else if (world.random.nextBoolean()) {
+      process.schedule(
+          Duration.ofMillis(world.random.nextInt(1, 300)).toNanos(),
+          () -> {
+            CompletionStage<?> unused = lease.extendAsync();
+          });
+    }
+  }
+
+  void release(LeaseProcess process, Lease lease, Duration delay) {
+    var onResult = history.beginRelease(lease, delay);
+    world.trace.add(
+        process.name,
+        process.machine,
+        () -> "releases " + lease.fencingToken() + " after " + delay.toMillis() + " ms");
+    lease.releaseAfter(delay).whenComplete(onResult);
+  }
+
+  /** Completes only if the lease is granted. */
+  CompletableFuture<Lease> acquirePatiently(LeaseProcess process) {
+    LeaseOptions options =
+        LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).waitTime(LONGEST.multipliedBy(3));
+    Attempt attempt = history.begin(process, options);
+    CompletableFuture<Lease> granted = new CompletableFuture<>();
+    process
+        .opened()
+        .tryAcquireAsync(NAME, options)
+        .whenComplete(
+            (lease, error) -> {
+              attempt.onAnswer(lease, error);
+              if (lease != null) {
+                lease.ifPresent(granted::complete);
+              }
+            });
+    return granted;
+  }
+}

@@ -1,0 +1,131 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.LeaseEvent;
+import dev.paddock.LeaseLock;
+import dev.paddock.redis.RedisTransport;
+import dev.paddock.spi.Environment;
+import dev.paddock.spi.StoreOptions;
+import dev.paddock.testkit.InMemoryRedis;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** One process of a lock simulation, from its start to its death. */
+@SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
+final class LeaseProcess {
+  /** The timeout for opening the store. */
+  static final Duration OPENING = Duration.ofSeconds(2);
+
+  final String name;
+  final Machine machine;
+  final Duration commandTimeout;
+  private final World world;
+  private final int slot;
+  private final Environment wires;
+  private final LeaseServers servers;
+  private final InMemoryRedis registerServer;
+  private final LongConsumer onExtended;
+  private final List<RedisTransport> connections = new ArrayList<>();
+  private @Nullable Wire registerWire;
+  private @Nullable LeaseLock lock;
+  private int scheduled;
+
+  LeaseProcess(
+      World world,
+      int slot,
+      Environment wires,
+      LeaseServers servers,
+      InMemoryRedis registerServer,
+      LongConsumer onExtended) {
+    this.world = world;
+    this.slot = slot;
+    this.wires = wires;
+    this.servers = servers;
+    this.registerServer = registerServer;
+    this.onExtended = onExtended;
+    name = "process" + slot;
+    machine = world.newMachine();
+    // Over a slow link, one acquire can outlast several renewals of another holder.
+    commandTimeout = Duration.ofMillis(world.plan.has(Kind.SLOW_LINK) ? 1_000 : 100);
+  }
+
+  private Wire wire(InMemoryRedis server) {
+    RedisTransport connection = server.connect(world.connectionName(slot), wires);
+    connections.add(connection);
+    return new Wire(machine, connection);
+  }
+
+  boolean isOpen() {
+    return lock != null;
+  }
+
+  LeaseLock opened() {
+    return requireNonNull(lock);
+  }
+
+  /** Its connection to the fenced register, once it is open. */
+  Wire registerWire() {
+    return requireNonNull(registerWire);
+  }
+
+  /** Opens the lock, and retries until that succeeds. */
+  void open() {
+    StoreOptions options = new StoreOptions(OPENING, commandTimeout);
+    servers
+        .openStore(this::wire, machine, options)
+        .whenComplete(
+            (store, error) -> {
+              if (machine.isDead()) {
+                return;
+              }
+              if (store == null) {
+                world.clockwork.after(Duration.ofMillis(200).toNanos(), this::open);
+                return;
+              }
+              registerWire = wire(registerServer);
+              lock =
+                  LeaseLock.newBuilder()
+                      .holder("simulation")
+                      .store((environment, given) -> store)
+                      .environment(machine)
+                      .commandTimeout(commandTimeout)
+                      .listener(this::onEvent)
+                      .build();
+            });
+  }
+
+  private void onEvent(LeaseEvent event) {
+    world.trace.add(name, machine, event::toString);
+    if (event instanceof LeaseEvent.Extended extended) {
+      onExtended.accept(extended.token());
+    }
+  }
+
+  /** Schedules an action of the application. It never runs if the process dies first. */
+  void schedule(long delayNanos, Runnable action) {
+    scheduled++;
+    machine.schedule(
+        () -> {
+          scheduled--;
+          action.run();
+        },
+        delayNanos);
+  }
+
+  boolean hasScheduledActions() {
+    return scheduled > 0;
+  }
+
+  void kill() {
+    machine.kill();
+    connections.forEach(RedisTransport::close);
+  }
+}

@@ -1,0 +1,233 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.simulation;
+
+import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.RedlockBootstrap;
+import dev.paddock.redis.RedlockLeaseStore;
+import dev.paddock.redis.RedlockNode;
+import dev.paddock.spi.LeaseStore;
+import dev.paddock.spi.StoreKey;
+import dev.paddock.spi.StoreOptions;
+import dev.paddock.testkit.InMemoryRedis;
+import dev.paddock.testkit.KeyState;
+import dev.paddock.testkit.RedisRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The servers that keep the simulated lock: one Redis, or a Redlock group. {@link LeaseRules}
+ * checks each of them.
+ */
+final class LeaseServers {
+  static final int REDLOCK_NODES = 3;
+
+  /** The name of the only lock. */
+  static final String NAME = "job";
+
+  /** The longest lease that a process may ask for. */
+  static final Duration LONGEST = Duration.ofSeconds(2);
+
+  private static final StoreKey EPOCH = StoreKey.of("pdk:{redlock}:e");
+  static final StoreKey COUNTERS = StoreKey.of("pdk:{redlock}:c");
+
+  /** The counter of the one lease, and a few that stand for the thousand of the others. */
+  static final Set<String> BUCKETS = Set.of("858", "0", "1", "2", "500", "1023");
+
+  final boolean redlock;
+  final int nodes;
+  private final World world;
+  private final List<InMemoryRedis> servers;
+
+  /** For each server; null until the lock's key is known. */
+  private final List<@Nullable LeaseRules> rules = new ArrayList<>();
+
+  private final Map<String, Long> releaseDelays = new HashMap<>();
+
+  /** Uses the world's first {@code nodes} servers. */
+  LeaseServers(World world, boolean redlock, int nodes) {
+    this.world = world;
+    this.redlock = redlock;
+    this.nodes = nodes;
+    servers = world.servers.subList(0, nodes);
+    for (int i = 0; i < nodes; i++) {
+      // The key of a lease on one server is known from the first request for it.
+      rules.add(redlock ? rules(i, StoreKey.of("pdk:{redlock}:l:" + NAME)) : null);
+    }
+  }
+
+  private LeaseRules rules(int index, StoreKey key) {
+    return new LeaseRules(world, servers.get(index), key, this::ttlMaxMillis, !redlock);
+  }
+
+  private long ttlMaxMillis(String owner) {
+    return Math.max(LONGEST.toMillis(), releaseDelays.getOrDefault(owner, 0L));
+  }
+
+  /** Allows an owner's key to last until its delayed release, even beyond the longest lease. */
+  void allowReleaseDelay(String owner, Duration delay) {
+    releaseDelays.put(owner, delay.toMillis());
+  }
+
+  /** Puts a Redlock group into the state that its bootstrap leaves. */
+  void start() {
+    if (redlock) {
+      if (Bootstrapped.SERVERS.isEmpty()) {
+        throw new IllegalStateException("the bootstrap did not succeed");
+      }
+      for (int i = 0; i < nodes; i++) {
+        servers.get(i).resume(Bootstrapped.SERVERS.get(i));
+      }
+    }
+  }
+
+  /** Opens a process's store, with one new connection to each server. */
+  CompletionStage<? extends LeaseStore> openStore(
+      Function<InMemoryRedis, Wire> connect, Machine machine, StoreOptions options) {
+    if (!redlock) {
+      return RedisLeaseStore.openAsync(connect.apply(servers.get(0)), machine, options);
+    }
+    List<RedlockNode> all = new ArrayList<>();
+    for (int i = 0; i < nodes; i++) {
+      all.add(new RedlockNode(address(i), connect.apply(servers.get(i))));
+    }
+    return RedlockLeaseStore.openAsync(all, LONGEST, machine, options);
+  }
+
+  private static String address(int server) {
+    return "server" + server + ":6379";
+  }
+
+  /** Returns the rules for a request to a server, or null while the lock's key is unknown. */
+  @Nullable LeaseRules rulesFor(int server, RedisRequest request) {
+    LeaseRules checker = rules.get(server);
+    if (checker == null && request.keys().size() == 2) {
+      checker = rules(server, StoreKey.of(request.keys().get(0)));
+      rules.set(server, checker);
+    }
+    return checker;
+  }
+
+  /** Counts the servers that would refuse the lock to anyone but this owner. */
+  int votesFor(String owner) {
+    int votes = 0;
+    for (int i = 0; i < nodes; i++) {
+      LeaseRules checker = rules.get(i);
+      // One that forgot the lease must not vote for another until the lease is over.
+      if ((checker != null && checker.holderNow().equals(owner)) || (redlock && !isVoting(i))) {
+        votes++;
+      }
+    }
+    return votes;
+  }
+
+  boolean allVote() {
+    for (int i = 0; i < nodes; i++) {
+      if (!isVoting(i)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isVoting(int index) {
+    InMemoryRedis server = servers.get(index);
+    KeyState epoch = server.state(EPOCH);
+    return epoch != null
+        && epoch.fields().containsKey("f")
+        && server.text("INFO", "server").contains(epoch.fields().get("r"));
+  }
+
+  /** Records that a server has lost data. */
+  void forgot(int server) {
+    LeaseRules checker = rules.get(server);
+    if (checker != null) {
+      checker.forgot();
+    }
+  }
+
+  void clockSteps(int server) {
+    LeaseRules checker = rules.get(server);
+    if (checker != null) {
+      checker.clockSteps();
+    }
+  }
+
+  /**
+   * Evicts the lock's key from the only server. Returns false for a replica, which evicts nothing.
+   */
+  boolean evict() {
+    if (servers.get(0).isReadOnly()) {
+      return false;
+    }
+    servers.get(0).snapshot().keySet().stream()
+        .filter(key -> key.toString().endsWith(":" + NAME))
+        .findFirst()
+        .ifPresent(key -> servers.get(0).command("DEL", key.bytes()));
+    return true;
+  }
+
+  /** Checks that no subscription and no lease is left. */
+  void checkAtRest() {
+    for (int i = 0; i < nodes; i++) {
+      if (servers.get(i).subscriptionCount() > 0) {
+        world.violate(Invariant.I12, "subscriptions at rest on server " + i);
+      }
+      LeaseRules checker = rules.get(i);
+      if (checker != null && !checker.holderNow().isEmpty()) {
+        world.violate(Invariant.I12, "a lease at rest on server " + i);
+      }
+    }
+  }
+
+  /**
+   * Snapshots of a bootstrapped group. All runs share them, because a bootstrap takes longer than a
+   * run.
+   */
+  private static final class Bootstrapped {
+    /** Empty if the bootstrap failed, as it may where the protocol is broken on purpose. */
+    static final List<InMemoryRedis.Saved> SERVERS = bootstrap();
+
+    private static List<InMemoryRedis.Saved> bootstrap() {
+      Clockwork clockwork = new Clockwork();
+      Machine machine = new Machine(clockwork, new SplittableRandom(1), 1, 0);
+      List<InMemoryRedis> servers = new ArrayList<>();
+      List<RedlockNode> group = new ArrayList<>();
+      for (int i = 0; i < REDLOCK_NODES; i++) {
+        InMemoryRedis server = new InMemoryRedis(machine);
+        servers.add(server);
+        group.add(new RedlockNode(address(i), server.connect("founder", machine)));
+      }
+      boolean[] done = {false};
+      RedlockLeaseStore.bootstrapAsync(
+              group,
+              LONGEST,
+              RedlockBootstrap.NEW_SERVERS,
+              machine,
+              new StoreOptions(Duration.ofSeconds(10), Duration.ofSeconds(1)))
+          .whenComplete((number, error) -> done[0] = error == null);
+      clockwork.runUntil(() -> done[0], Duration.ofSeconds(60).toNanos());
+      servers.forEach(Bootstrapped::forgetUnused);
+      return done[0] ? servers.stream().map(InMemoryRedis::save).toList() : List.of();
+    }
+
+    private static void forgetUnused(InMemoryRedis server) {
+      KeyState counters = server.state(COUNTERS);
+      for (String bucket : counters == null ? List.<String>of() : counters.fields().keySet()) {
+        if (!BUCKETS.contains(bucket)) {
+          server.command("HDEL", COUNTERS.bytes(), bucket);
+        }
+      }
+    }
+  }
+}
