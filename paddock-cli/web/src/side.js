@@ -1,0 +1,238 @@
+// The panel of one of the two runs that the page compares: its settings, verdict and charts.
+import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
+import { h, present } from './dom.js';
+import { experimentOf, planText, reads } from './experiments.js';
+import { SettingsForm } from './form.js';
+import { RunModel, headline } from './model.js';
+import { topologiesOf } from './settings.js';
+import { BARS, SIGNS } from './signs.js';
+
+/** @import { Settings } from './experiments.js' */
+
+/**
+ * @typedef {object} Page What a side needs from the page around it.
+ * @property {boolean} readOnly true on a saved page, which shows the settings as text
+ * @property {() => void} onRun the user has asked to run this side
+ * @property {() => void} onChange a setting has changed
+ * @property {() => void} onData there is something new to draw
+ */
+
+/**
+ * One entry of a chart's legend.
+ * @param {string} name
+ * @param {string} label
+ */
+function key(name, label) {
+  const canvas = h('canvas', { 'data-key': name, 'aria-hidden': 'true' });
+  drawKey(canvas);
+  return h('span', { class: 'keyed' }, canvas, label);
+}
+
+/** @param {string} name of a bar or a sign */
+const labelOf = (name) => BARS[/** @type {keyof BARS} */ (name)] ?? SIGNS[/** @type {keyof SIGNS} */ (name)].label;
+
+/** @type {(name: string, title: string, keys: Node[], plot: Node) => HTMLElement} */
+const chart = (name, title, keys, plot) => h('div', { class: `chart ${name}-chart` }, h('h3', {}, title), h('p', { class: 'keys' }, ...keys), plot);
+
+export class Side {
+  /**
+   * @param {string} name "a" or "b"
+   * @param {Settings} settings
+   * @param {Page} page
+   */
+  constructor(name, settings, page) {
+    this.name = name;
+    this.settings = settings;
+    this.page = page;
+    /** @type {RunModel | null} */
+    this.model = null;
+
+    const upper = this.name.toUpperCase();
+    this.summary = h('p', { class: 'summary' });
+    this.form = page.readOnly ? null : new SettingsForm(name, this.change.bind(this), page.onRun);
+    this.settingsElement = this.form?.element ?? h('p', { class: 'summary plan' });
+    this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' }, page.readOnly ? '' : 'Not run yet.');
+    this.verdict = h('div', { class: 'verdict', hidden: true });
+    this.lanesElement = h('div', {
+      class: 'plot lanes',
+      tabindex: 0,
+      role: 'group',
+      'aria-roledescription': 'chart of lanes',
+      'aria-label': `Run ${upper}: what happened in each process. Left and right arrow keys move between events.`,
+    });
+    this.readout = h('p', { class: 'readout', 'aria-live': 'polite' });
+    this.sourceElement = h('div', { class: 'plot' });
+    this.answersElement = h('div', { class: 'plot' });
+    this.marksTable = h('div', { class: 'scroll' });
+    this.details = h(
+      'details',
+      { ontoggle: () => this.fillMarks() },
+      h('summary', {}, 'All events as a table'),
+      this.marksTable,
+    );
+    this.lanesChart = chart('lanes', 'What happened in each process', [], this.lanesElement);
+    this.charts = h(
+      'div',
+      { class: 'charts', hidden: true },
+      this.lanesChart,
+      this.readout,
+      chart('source', 'Queries to the source', [key('load', 'started per second'), key('line', 'concurrent')], this.sourceElement),
+      chart('answers', 'Callers answered, by response time', [], this.answersElement),
+      this.details,
+    );
+    this.element = h(
+      'section',
+      { class: 'side', id: `side-${this.name}`, 'aria-label': `Run ${upper}` },
+      h('header', { class: 'side-head' }, h('h2', {}, h('span', { class: 'letter' }, upper), h('span', { class: 'name' })), this.status),
+      this.summary,
+      this.settingsElement,
+      this.verdict,
+      this.charts,
+    );
+    this.title = present(this.element.querySelector('.name'));
+    this.lanes = new Lanes(this.lanesElement, (/** @type {string} */ text) => (this.readout.textContent = text));
+    this.source = new SourceChart(this.sourceElement);
+    this.answers = new AnswerChart(this.answersElement);
+    this.sync();
+  }
+
+  /** Returns whether the settings are valid, and points the user to one that is not. */
+  reportValidity() {
+    return this.form?.element.reportValidity() ?? true;
+  }
+
+  /**
+   * Changes one setting, and adjusts those that depend on it.
+   * @param {string} name
+   * @param {string | number} value
+   */
+  change(name, value) {
+    const s = this.settings;
+    Object.assign(s, { [name]: value });
+    if (name === 'experiment') {
+      // What is shown below the name belongs to it.
+      this.model = null;
+      this.verdict.hidden = true;
+      this.charts.hidden = true;
+      this.say('Not run yet.');
+    }
+    const possible = topologiesOf(s, experimentOf(s));
+    if (!possible.includes(s.topology)) s.topology = possible[0];
+    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) {
+      s.leaseMillis = Math.min(Math.floor((s.loadMillis * 3) / 4), Math.max(Math.ceil(s.loadMillis / 4), s.leaseMillis));
+    }
+    this.sync();
+    this.page.onChange();
+  }
+
+  /** Shows the current settings. */
+  sync() {
+    const s = this.settings;
+    const experiment = experimentOf(s);
+    this.title.textContent = s.experiment;
+    // A free run of a bare lock has the workload of token-release, not that of the other strategies.
+    const { workload, workloadDescription } = s.experiment === 'free' && s.strategy === 'lock' ? experimentOf({ experiment: 'token-release' }) : experiment;
+    this.summary.textContent = workloadDescription ? `${experiment.summary}. ${workload}. ${workloadDescription}` : experiment.summary;
+    if (this.form) this.form.show(s);
+    else this.settingsElement.textContent = planText(s);
+  }
+
+  /** Clears the panel for a new run. */
+  begin() {
+    this.model = new RunModel({ ...this.settings }, reads(this.settings));
+    this.verdict.hidden = true;
+    this.charts.hidden = true;
+    this.say('Queued.', 'busy');
+    this.readout.textContent = 'Point at a lane, or press the arrow keys in it.';
+  }
+
+  /**
+   * Sets the status line.
+   * @param {string} text
+   * @param {string} [state] for the style sheet
+   */
+  say(text, state) {
+    this.status.textContent = text;
+    this.element.dataset.state = state ?? '';
+  }
+
+  /**
+   * Adds events to the current run.
+   * @param {object[]} lines
+   */
+  take(lines) {
+    const m = present(this.model);
+    for (const line of lines) m.add(line);
+    const [text, state] = m.status();
+    this.say(text, state);
+    if (m.row) this.showVerdict(m);
+    this.page.onData();
+  }
+
+  /** @param {RunModel} model */
+  showVerdict(model) {
+    const { row } = model;
+    /** @type {(label: string, value: string | number, name: string, unit?: string) => HTMLElement} */
+    const figure = (label, value, name, unit) => h('div', {}, h('dt', {}, label), h('dd', { 'data-figure': name }, `${value}`, unit ? ' ' : '', unit ? h('small', {}, unit) : ''));
+    const waits = row.waitMillis;
+    this.verdict.replaceChildren(
+      h('p', { class: row.met ? 'met yes' : 'met no' }, h('b', {}, headline(row)), ' ', h('span', { class: 'observed' }, row.observed)),
+      h('p', { class: 'expected' }, h('span', {}, 'Expected: '), row.expected),
+      !model.isMeasured()
+        ? ''
+        : h(
+            'dl',
+            { class: 'figures' },
+            figure('loads', `${row.loads}`, 'loads'),
+            figure('concurrent', `${row.mostLoadsAtOnce}`, 'mostLoadsAtOnce'),
+            figure('stale', `${row.staleAnswers}`, 'staleAnswers'),
+            figure('wait p50', waits.p50, 'p50', 'ms'),
+            figure('wait p99', waits.p99, 'p99', 'ms'),
+            figure('wait max', waits.max, 'max', 'ms'),
+            figure('Redis cmds', row.redisCommands ?? '?', 'redisCommands'),
+          ),
+    );
+    this.verdict.hidden = false;
+  }
+
+  /** @param {{time: number, answer: number, models: RunModel[]}} max the ends of the axes, and the runs that share them */
+  draw(max) {
+    if (!this.model || !this.model.end) return;
+    this.charts.hidden = false;
+    this.lanes.show(this.model, max.time);
+    const loads = present(this.model.loadList).length > 0;
+    for (const element of [this.sourceElement, this.answersElement]) present(element.parentElement).hidden = !loads;
+    present(this.lanesChart.querySelector('h3')).textContent = this.model.reads ? 'What happened in each process' : 'What happened to the lease';
+    const keys = this.model.keys();
+    if (`${keys}` !== this.keys) {
+      this.keys = `${keys}`;
+      present(this.lanesChart.querySelector('.keys')).replaceChildren(...keys.map((name) => key(name, labelOf(name))));
+    }
+    if (loads) {
+      this.source.show(this.model, max.time, max.models);
+      this.answers.show(this.model, max.answer);
+    }
+    if (this.details.open) this.fillMarks();
+  }
+
+  /** Fills the table of events, if it is open. */
+  fillMarks() {
+    if (!this.details.open || !this.model) return;
+    const m = this.model;
+    const LIMIT = 500;
+    const marks = [...present(m.marks)].sort((a, b) => a.at - b.at);
+    this.marksTable.replaceChildren(
+      h(
+        'table',
+        { class: 'marks' },
+        h('thead', {}, h('tr', {}, ...['ms', 'where', 'what'].map((t) => h('th', { scope: 'col' }, t)))),
+        h(
+          'tbody',
+          {},
+          ...marks.slice(0, LIMIT).map((mark) => h('tr', {}, h('td', {}, m.time(mark.at).toFixed(1)), h('td', {}, present(m.laneNames).get(mark.lane)), h('td', {}, describe(mark)))),
+        ),
+      ),
+      marks.length > LIMIT ? h('p', {}, `The first ${LIMIT} of ${marks.length}.`) : '',
+    );
+  }
+}
