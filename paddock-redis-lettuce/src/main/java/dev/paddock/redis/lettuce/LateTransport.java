@@ -53,12 +53,14 @@ final class LateTransport implements RedisTransport {
   }
 
   private <T> CompletionStage<T> send(Function<RedisTransport, CompletionStage<T>> command) {
+    // Read first, so that an attempt that succeeds between the two reads is not taken as failed.
+    boolean tried = opening.hasTried();
     RedisTransport connected = opening.opened();
     if (connected != null) {
       return command.apply(connected);
     }
-    if (!opening.hasTried()) {
-      return opening.demand().thenCompose(tried -> send(command));
+    if (!tried) {
+      return opening.demand().thenCompose(ended -> send(command));
     }
     Throwable why = opening.failure();
     return CompletableFuture.failedFuture(
