@@ -314,7 +314,7 @@ final class DoctorIT {
     try {
       program = RedisServerProcess.installed();
     } catch (IllegalStateException e) {
-      return abort("no redis-server is installed, and the bundled one has no TLS");
+      return abort("no redis-server is installed");
     }
     try {
       return RedisServerProcess.start(program, settings.toArray(String[]::new));

@@ -79,7 +79,7 @@ final class TlsIT extends ClientSuite {
     try {
       program = RedisServerProcess.installed();
     } catch (IllegalStateException e) {
-      return abort("no redis-server is installed, and the bundled one has no TLS");
+      return abort("no redis-server is installed");
     }
     try {
       return closing(RedisServerProcess.start(program, settings.toArray(String[]::new)));
