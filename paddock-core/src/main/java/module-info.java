@@ -8,7 +8,8 @@ module dev.paddock.core {
   exports dev.paddock.spi;
   exports dev.paddock.internal to
       dev.paddock.redis,
-      dev.paddock.redis.lettuce;
+      dev.paddock.redis.lettuce,
+      dev.paddock.spring.boot;
   exports dev.paddock.internal.aside to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.async to

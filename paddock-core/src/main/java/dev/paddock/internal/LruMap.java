@@ -7,6 +7,7 @@ package dev.paddock.internal;
 import dev.paddock.spi.ShortLock;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -44,6 +45,16 @@ public final class LruMap<K, V> {
     lock.lock();
     try {
       return entries.get(key);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns a copy. */
+  public List<V> values() {
+    lock.lock();
+    try {
+      return List.copyOf(entries.values());
     } finally {
       lock.unlock();
     }

@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link Coordinator} of one cache. */
@@ -180,6 +181,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public void reservePermits() {
     flights.reservePermits();
+  }
+
+  @Override
+  public void recommendLimitAs(Supplier<String> setting) {
+    flights.waiting.recommendLimitAs(setting);
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.paddock.Cache;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * method blocks.
  */
 public interface Coordinator {
+  /** The load limit that is recommended for an overloaded source, whose capacity is not known. */
+  int OVERLOAD_PERMITS = 4;
+
   /** A cache that has a coordinator. All caches of the engine do. */
   interface Source {
     Coordinator coordinator();
@@ -63,6 +67,9 @@ public interface Coordinator {
    * one permit of each of its load limits is only for callers that hold a connection.
    */
   void reservePermits();
+
+  /** Gives the overload warning the text that sets a load limit, in place of a builder call. */
+  void recommendLimitAs(Supplier<String> setting);
 
   /**
    * Releases the fill leases of running loads, because the store is about to become unreachable.

@@ -8,6 +8,7 @@ import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.internal.LruMap;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.load.LoadNote.Phase;
 import dev.paddock.internal.load.RecentEndings.State;
 import dev.paddock.spi.StoreKey;
@@ -20,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,8 @@ public final class WaitPolicy {
   public final RecentEndings recent;
 
   private volatile boolean seenConnection;
+  private volatile Supplier<String> limitSetting =
+      () -> ".loadLimit(\"source\", " + Coordinator.OVERLOAD_PERMITS + ")";
 
   WaitPolicy(CacheParts<?, ?> cache) {
     this.cache = cache;
@@ -190,9 +194,21 @@ public final class WaitPolicy {
           new CacheEvent.SourceOverloaded(cache.config().name(), call.storeKey.toString()),
           ending,
           "loads of a key keep timing out or failing to connect in %s. Until one ends otherwise,"
-              + " the source gets one load of that key at a time, and its waiters fail with it.");
+              + " the source gets one load of that key at a time, and its waiters fail with it."
+              + limitAdvice());
     }
     return ending;
+  }
+
+  public void recommendLimitAs(Supplier<String> setting) {
+    limitSetting = setting;
+  }
+
+  private String limitAdvice() {
+    return cache.config().loadLimit() != null
+        ? " If the source does not recover, lower the permits of the cache's load limit."
+        : " With many hot keys, that can still be too much. Add a load limit, and fit it to what the source can run concurrently:\n"
+            + limitSetting.get();
   }
 
   /**

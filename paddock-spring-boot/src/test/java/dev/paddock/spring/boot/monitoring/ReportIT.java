@@ -150,7 +150,7 @@ final class ReportIT {
   }
 
   @Test
-  void waitsForVetoedResults_gaveNothing_andLeadToOff() {
+  void waitsForVetoedResults_gaveNothing_andLeadToNoAdvice() {
     Instance app = start(ADOPTED, COUNTING);
     HeldQuery query = new HeldQuery(() -> "draft");
 
@@ -161,10 +161,34 @@ final class ReportIT {
     eventually(() -> sum("loads", app) == 12);
     assertThat(books(app, "report"))
         .containsEntry("loadsAvoided", 0L)
-        .containsEntry("waitsInVain", 11L);
-    assertThat(books(app, "report").get("advice"))
-        .asString()
-        .contains("paddock.caches.books.protection=off");
+        .containsEntry("waitsInVain", 11L)
+        .doesNotContainKey("advice");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ADOPTED", "OWN"})
+  void overload_getsTheSameLimitFromTheWarningAndTheReport(Kind kind) {
+    Instance app = start(kind);
+    String limit =
+        "paddock.caches.books.load-limit=loads-books\npaddock.load-limits.loads-books.permits=4";
+
+    assertThat(app.overload()).endsWith("\n" + limit);
+    assertThat(books(app, "report").get("advice")).asString().contains(limit);
+  }
+
+  @Test
+  void herdsAtExpiries_leadToEarlyRefresh() {
+    Instance app = start(ADOPTED, COUNTING, "spring.cache.redis.time-to-live=100ms");
+    for (int expiry = 0; expiry < 4; expiry++) {
+      HeldQuery query = new HeldQuery(() -> "Tides");
+      var calls = Instance.herd(6, library -> library.find("1", query), app);
+      query.release();
+      calls.forEach(CompletableFuture::join);
+      app.awaitIdle();
+      eventually(() -> redis.console().command("EXISTS", "books::1").equals(0L));
+    }
+
+    assertThat(books(app, "report").get("advice")).asString().contains("books.early-refresh=1");
   }
 
   @Test

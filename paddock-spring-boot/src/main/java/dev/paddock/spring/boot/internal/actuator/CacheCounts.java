@@ -6,7 +6,6 @@ package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.PaddockListener;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,15 +14,16 @@ import java.util.concurrent.atomic.LongAdder;
 /** Counts the events of protected caches for the report, which must work without Micrometer. */
 final class CacheCounts implements PaddockListener {
   private final Map<String, Tally> caches = new ConcurrentHashMap<>();
-  private final long startNanos = System.nanoTime();
+  final Reloads reloads = new Reloads(System::nanoTime);
 
   @Override
   public void onEvent(CacheEvent event) {
     tally(event.cache()).count(event);
+    reloads.onEvent(event);
   }
 
-  Duration period() {
-    return Duration.ofNanos(System.nanoTime() - startNanos);
+  boolean wasOverloaded(String cache) {
+    return tally(cache).overloaded;
   }
 
   Figures of(String cache) {
@@ -51,6 +51,7 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder confirming = new LongAdder();
     private final AtomicInteger running = new AtomicInteger();
     private final AtomicInteger peak = new AtomicInteger();
+    private volatile boolean overloaded;
 
     void count(CacheEvent event) {
       if (event instanceof CacheEvent.Hit
@@ -75,6 +76,8 @@ final class CacheCounts implements PaddockListener {
         waits.increment();
         excusedWaits.add(wait.end() == CacheEvent.WaitEnd.CANCELLED ? 1 : 0);
         waitNanos.add(wait.duration().toNanos());
+      } else if (event instanceof CacheEvent.SourceOverloaded) {
+        overloaded = true;
       } else if (event instanceof CacheEvent.Refreshed) {
         refreshes.increment();
       } else if (event instanceof CacheEvent.ExtraLoad extra

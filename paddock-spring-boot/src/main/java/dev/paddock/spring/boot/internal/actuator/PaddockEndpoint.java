@@ -219,7 +219,7 @@ public final class PaddockEndpoint {
   }
 
   private Map<String, CacheReport> caches() {
-    return Reports.of(beans, hotKeys);
+    return Reports.of(beans);
   }
 
   private static Map<String, Object> describe(LoadLimitState limit) {

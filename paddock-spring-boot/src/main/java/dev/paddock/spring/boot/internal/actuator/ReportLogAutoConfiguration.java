@@ -4,7 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.actuator;
 
-import dev.paddock.HotKeys;
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.PaddockProperties;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -21,8 +20,7 @@ import org.springframework.context.annotation.Import;
 @Import(ReportListeners.class)
 public final class ReportLogAutoConfiguration {
   @Bean
-  ReportLog paddockReportLog(
-      ConfigurableListableBeanFactory beans, HotKeys hotKeys, PaddockProperties properties) {
-    return new ReportLog(() -> Reports.of(beans, hotKeys), properties.getReportInterval());
+  ReportLog paddockReportLog(ConfigurableListableBeanFactory beans, PaddockProperties properties) {
+    return new ReportLog(() -> Reports.of(beans), properties.getReportInterval());
   }
 }

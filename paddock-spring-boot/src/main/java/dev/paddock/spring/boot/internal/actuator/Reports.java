@@ -6,7 +6,6 @@ package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.Cache;
 import dev.paddock.CacheConfiguration;
-import dev.paddock.HotKeys;
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockSwitch;
@@ -23,7 +22,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.cache.CacheManager;
@@ -34,22 +32,18 @@ final class Reports {
   private final CacheCounts counts;
   private final boolean processLimited;
   private final List<CacheManager> managers;
-  private final Map<String, List<HotKeys.HotKey>> hotKeys;
 
-  private Reports(ConfigurableListableBeanFactory beans, HotKeys hotKeys) {
+  private Reports(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
     this.counts =
         Beans.existing(beans, CacheCounts.class).stream().findAny().orElseGet(CacheCounts::new);
     this.processLimited = beans.getBean(PaddockProperties.class).getMaxConcurrentLoads() != null;
     this.managers = Beans.existing(beans, CacheManager.class);
-    this.hotKeys =
-        hotKeys.mostWaitedFor(Integer.MAX_VALUE).stream()
-            .collect(Collectors.groupingBy(HotKeys.HotKey::cache));
   }
 
   /** Returns the reports by cache name, which is escaped for Paddock's own caches. */
-  static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans, HotKeys hotKeys) {
-    return new Reports(beans, hotKeys).all();
+  static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
+    return new Reports(beans).all();
   }
 
   private Map<String, CacheReport> all() {
@@ -143,11 +137,25 @@ final class Reports {
         adopted,
         mode,
         timeToLive,
-        mayRefresh && config.earlyRefresh() == 0 && config.earlyRefreshAt() >= 1,
-        (processLimited && !adopted)
-            || config.loadLimit() != null
-            || config.maxConcurrentLoads() < Integer.MAX_VALUE,
-        hotKeys.getOrDefault(engine.name(), List.of()),
-        counts.period());
+        mayRefresh && timeToLive != null && awaitsExpiries(engine, timeToLive),
+        counts.wasOverloaded(engine.name()),
+        limit(config, adopted));
+  }
+
+  private boolean awaitsExpiries(Cache<?, ?> engine, Duration timeToLive) {
+    CacheConfiguration<?, ?> config = engine.configuration();
+    Duration shortest = Duration.ofMillis((long) (timeToLive.toMillis() * (1 - config.jitter())));
+    return config.earlyRefresh() == 0
+        && config.earlyRefreshAt() >= 1
+        && counts.reloads.awaitExpiries(engine.name(), shortest);
+  }
+
+  private Advice.Limit limit(CacheConfiguration<?, ?> config, boolean adopted) {
+    if (config.loadLimit() != null) {
+      return Advice.Limit.FLEET;
+    }
+    return (processLimited && !adopted) || config.maxConcurrentLoads() < Integer.MAX_VALUE
+        ? Advice.Limit.PROCESS
+        : Advice.Limit.NONE;
   }
 }

@@ -17,6 +17,7 @@ import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.ReplicaReads;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.settings.LoadLimits;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -177,6 +178,7 @@ public final class AdoptedStore {
       options.apply(builder);
       AdoptedCache cache =
           new AdoptedCache(name, RawValues.build(builder, options.confirmLoads()), options);
+      cache.coordinator().recommendLimitAs(() -> LoadLimits.settingForOverload(name));
       if (hasPool) {
         cache.coordinator().reservePermits();
       }

@@ -143,6 +143,7 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     } catch (IllegalStateException e) {
       throw new InvalidPropertyException(CacheOptions.property(name, "*"), e);
     }
+    Coordinator.of(cache).recommendLimitAs(() -> LoadLimits.settingForOverload(name));
     if (hasPool) {
       Coordinator.of(cache).reservePermits();
     }

@@ -5,10 +5,12 @@
 package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.LoadLimit;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.LoadLimitSettings;
 import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.Logs;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -52,6 +54,22 @@ public final class LoadLimits {
     } catch (IllegalArgumentException e) {
       throw new InvalidPropertyException("paddock.load-limits." + name, e);
     }
+  }
+
+  /** Returns the two lines of a properties file that give a cache a fleet-wide limit. */
+  public static String setting(String cache, int permits) {
+    String plain = cache.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
+    String limit = "loads-" + plain.substring(0, Math.min(plain.length(), 40));
+    return CacheOptions.property(cache, "load-limit=" + limit)
+        + "\npaddock.load-limits."
+        + limit
+        + ".permits="
+        + permits;
+  }
+
+  /** Returns the {@link #setting} that is recommended for a cache whose source is overloaded. */
+  public static String settingForOverload(String cache) {
+    return setting(cache, Coordinator.OVERLOAD_PERMITS);
   }
 
   /** Whether methods may take connections from a pool, which callers may hold while they wait. */

@@ -8,21 +8,19 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.HotKeys;
 import dev.paddock.spring.boot.ProtectionMode;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which figures lead to which property, over ten minutes. */
+/** Which figures lead to which property. */
 final class AdviceTest {
   private String name = "posts";
   private boolean adopted = true;
   private ProtectionMode mode = ProtectionMode.ON;
   private Duration ttl = ofMinutes(1);
-  private boolean mayRefresh = true;
-  private boolean limited;
-  private long loadsOfHotKey;
+  private boolean awaitsExpiries;
+  private boolean overloaded;
+  private Advice.Limit limit = Advice.Limit.NONE;
   private Duration loadTime = Duration.ofMillis(100);
   private long avoided;
   private long avoidable;
@@ -30,11 +28,9 @@ final class AdviceTest {
   private int peak = 1;
 
   private String advice() {
-    var hot = new HotKeys.HotKey(name, "k", loadsOfHotKey, loadTime, avoided, loadTime, 0);
     Advice advice =
         Advice.of(
-            new Advice.Subject(
-                name, adopted, mode, ttl, mayRefresh, limited, List.of(hot), ofMinutes(10)),
+            new Advice.Subject(name, adopted, mode, ttl, awaitsExpiries, overloaded, limit),
             new Figures(
                 10_000,
                 9_000,
@@ -66,31 +62,33 @@ final class AdviceTest {
   }
 
   @Test
-  void waitsThatGainNothing_leadToOff_unlessThatLiftsALimitOrCannotBeSet() {
-    vain = 50;
-    avoided = 5;
-    assertThat(advice()).isEqualTo("paddock.caches.posts.protection=off");
-    limited = true;
-    assertThat(advice()).isEmpty();
-    limited = false;
-    adopted = false;
-    assertThat(advice()).isEmpty();
-    adopted = true;
-    avoided = 6;
+  void waitsThatGainNothing_leadToNoAdvice() {
+    vain = 5_000;
     assertThat(advice()).isEmpty();
   }
 
   @Test
-  void hotKey_leadsToEarlyRefresh_onlyIfItsLoadsAreExpiries() {
+  void overload_leadsToAFleetWideLimit_andItsTimeoutsToNoLongerTtl() {
+    overloaded = true;
+    loadTime = ofSeconds(30);
+    peak = 200;
+    String four =
+        "paddock.caches.posts.load-limit=loads-posts\npaddock.load-limits.loads-posts.permits=4";
+    assertThat(advice()).isEqualTo(four);
+    adopted = false;
+    limit = Advice.Limit.PROCESS;
+    assertThat(advice()).isEqualTo(four);
+    limit = Advice.Limit.FLEET;
+    assertThat(advice()).isEmpty();
+  }
+
+  @Test
+  void waiters_leadToEarlyRefresh_onlyAtExpiries() {
     avoided = 500;
-    loadsOfHotKey = 10;
+    assertThat(advice()).isEmpty();
+    awaitsExpiries = true;
     assertThat(advice()).isEqualTo("paddock.caches.posts.early-refresh=1");
-    loadsOfHotKey = 1;
-    assertThat(advice()).as("a cold start").isEmpty();
-    loadsOfHotKey = 100;
-    assertThat(advice()).as("evictions").isEmpty();
-    loadsOfHotKey = 10;
-    mayRefresh = false;
+    avoided = 9;
     assertThat(advice()).isEmpty();
   }
 
@@ -111,7 +109,7 @@ final class AdviceTest {
             "paddock.caches.posts.load-limit=loads-posts\npaddock.load-limits.loads-posts.permits=40");
     adopted = false;
     assertThat(advice()).isEqualTo("paddock.caches.posts.max-concurrent-loads=40");
-    limited = true;
+    limit = Advice.Limit.PROCESS;
     assertThat(advice()).isEmpty();
   }
 }

@@ -1,0 +1,86 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import dev.paddock.CacheEvent;
+import dev.paddock.internal.LruMap;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * Tells expiries from evictions by the time between the loads of a hot key. A key that is loaded
+ * again within its TTL was evicted or cleared, whichever process or client has done that.
+ */
+final class Reloads {
+  private static final int MAX_KEYS = 10_000;
+  private static final int RECENT = 5;
+  private static final int RECURRING = 3;
+
+  private record Id(String cache, String key) {}
+
+  /** The time from the end of one load to the end of the next, and whether that had waiters. */
+  private record Reload(long nanos, boolean awaited) {}
+
+  /** The newest reload comes first. */
+  private record History(String cache, long loadedNanos, List<Reload> reloads) {
+    History after(long startNanos, long endNanos, boolean waited) {
+      if (startNanos - loadedNanos > 0) {
+        return with(endNanos, new Reload(endNanos - loadedNanos, waited), 0);
+      }
+      // Another caller of the latest load.
+      return waited && !reloads.isEmpty() && !reloads.get(0).awaited
+          ? with(loadedNanos, new Reload(reloads.get(0).nanos, true), 1)
+          : this;
+    }
+
+    private History with(long nanos, Reload newest, int replaced) {
+      return new History(
+          cache,
+          nanos,
+          Stream.concat(Stream.of(newest), reloads.stream().skip(replaced)).limit(RECENT).toList());
+    }
+  }
+
+  private final LongSupplier clock;
+
+  /** Only keys that have had a waiter. Racing updates come from one load, so either may win. */
+  private final LruMap<Id, History> keys = new LruMap<>(MAX_KEYS);
+
+  Reloads(LongSupplier clock) {
+    this.clock = clock;
+  }
+
+  void onEvent(CacheEvent event) {
+    if (event instanceof CacheEvent.LoadEnded load && load.end() == CacheEvent.LoadEnd.LOADED) {
+      onValue(event, load.duration(), false);
+    } else if (event instanceof CacheEvent.WaitEnded wait
+        && wait.end() == CacheEvent.WaitEnd.ANSWERED) {
+      onValue(event, wait.duration(), true);
+    }
+  }
+
+  private void onValue(CacheEvent event, Duration took, boolean waited) {
+    Id id = new Id(event.cache(), event.key());
+    History known = keys.get(id);
+    long now = clock.getAsLong();
+    if (known != null) {
+      keys.put(id, known.after(now - took.toNanos(), now, waited));
+    } else if (waited) {
+      keys.put(id, new History(event.cache(), now, List.of()));
+    }
+  }
+
+  /** Whether most recent loads of one of a cache's keys followed an expiry, and had waiters. */
+  boolean awaitExpiries(String cache, Duration shortestTtl) {
+    long ttlNanos = TimeUnit.NANOSECONDS.convert(shortestTtl);
+    return keys.values().stream()
+        .filter(key -> key.cache.equals(cache))
+        .map(key -> key.reloads.stream().filter(each -> each.awaited && each.nanos > ttlNanos))
+        .anyMatch(expiries -> expiries.count() >= RECURRING);
+  }
+}
