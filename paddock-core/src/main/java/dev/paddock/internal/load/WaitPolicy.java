@@ -207,7 +207,8 @@ public final class WaitPolicy {
   private String limitAdvice() {
     return cache.config().loadLimit() != null
         ? " If the source does not recover, lower the permits of the cache's load limit."
-        : " With many hot keys, that can still be too much. Add a load limit, and fit it to what the source can run concurrently:\n"
+        : " With many hot keys, that can still be too much. Add a load limit, and fit it to"
+            + " what the source can run concurrently:\n"
             + limitSetting.get();
   }
 

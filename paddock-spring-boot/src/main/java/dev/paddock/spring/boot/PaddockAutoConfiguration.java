@@ -172,6 +172,7 @@ public final class PaddockAutoConfiguration {
     Adoption adoption =
         new Adoption(
             properties,
+            modes,
             interception,
             () -> {
               Paddock.Builder builder =

@@ -27,7 +27,8 @@ public interface PaddockSwitch {
   ProtectionMode get(String cache);
 
   /**
-   * Switches one cache, which need not have been used yet.
+   * Switches one cache, which need not have been used yet. The name in an annotation also covers
+   * the caches that a manager derives from it, such as one for each tenant.
    *
    * @param cache the name of a cache or cache-aside
    * @param mode the new mode

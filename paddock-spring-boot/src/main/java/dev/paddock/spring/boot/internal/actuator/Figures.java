@@ -31,20 +31,36 @@ record Figures(
     long confirmingLoads,
     int peakLoads) {
 
-  Figures plus(Observation.Counts observed) {
+  static Figures of(Observation.Counts observed) {
     return new Figures(
-        calls + observed.reads(),
-        hits + observed.hits(),
-        loads + observed.loads(),
-        loadNanos + observed.loadNanos(),
-        avoided,
-        avoidable + observed.avoidableLoads(),
-        waits,
-        vainWaits,
-        waitNanos,
-        refreshes,
-        confirmingLoads,
-        Math.max(peakLoads, observed.peakLoads()));
+        observed.reads(),
+        observed.hits(),
+        observed.loads(),
+        observed.loadNanos(),
+        0,
+        observed.avoidableLoads(),
+        0,
+        0,
+        0,
+        0,
+        0,
+        observed.peakLoads());
+  }
+
+  Figures plus(Figures other) {
+    return new Figures(
+        calls + other.calls,
+        hits + other.hits,
+        loads + other.loads,
+        loadNanos + other.loadNanos,
+        avoided + other.avoided,
+        avoidable + other.avoidable,
+        waits + other.waits,
+        vainWaits + other.vainWaits,
+        waitNanos + other.waitNanos,
+        refreshes + other.refreshes,
+        confirmingLoads + other.confirmingLoads,
+        Math.max(peakLoads, other.peakLoads));
   }
 
   Duration meanLoadTime() {

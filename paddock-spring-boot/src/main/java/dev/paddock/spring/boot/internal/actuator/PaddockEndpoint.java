@@ -5,9 +5,9 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Cache;
-import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheProblem;
 import dev.paddock.HotKeys;
 import dev.paddock.Lease;
@@ -22,6 +22,7 @@ import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -95,7 +96,7 @@ public final class PaddockEndpoint {
       held.add(one);
     }
     Map<String, Object> caches = new LinkedHashMap<>();
-    caches().forEach((name, cache) -> caches.put(name, describe(cache)));
+    Reports.of(beans).forEach((name, cache) -> caches.put(name, describe(cache)));
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("store", store);
     all.put("leases", held);
@@ -115,7 +116,7 @@ public final class PaddockEndpoint {
   /** Describes one cache; null, which is answered with 404, if there is none of that name. */
   @ReadOperation
   public @Nullable Map<String, Object> one(@Selector String cache) {
-    CacheReport found = caches().get(cache);
+    CacheReport found = Reports.of(beans, cache);
     return found == null ? null : describe(found);
   }
 
@@ -137,25 +138,30 @@ public final class PaddockEndpoint {
       return forbidden();
     }
     ProtectionMode mode = mode(protection);
-    Map<String, CacheReport> caches = caches();
-    CacheReport known = caches.getOrDefault(cache, caches.get(CacheOptions.engineName(cache)));
-    if (known != null && !known.adopted()) {
+    CacheReport known = Reports.of(beans, cache);
+    if (known == null) {
+      known = Reports.of(beans, CacheOptions.engineName(cache));
+    }
+    Object declared = declaredMode(cache);
+    if (known == null ? "native".equals(declared) : !known.adopted()) {
       throw new InvalidEndpointRequestException(
           "the cache is one of Paddock's own", "Paddock's own caches are always protected");
     }
-    if (known == null && !isDeclared(cache)) {
+    if (known == null
+        && declared == null
+        && !beans.getBean(PaddockProperties.class).getCaches().containsKey(cache)) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
     beans.getBean(PaddockSwitch.class).set(cache, mode);
     return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NO_CONTENT);
   }
 
-  /** Whether an annotation or a property names a cache that has not been used yet. */
-  private boolean isDeclared(String cache) {
-    return beans.getBean(PaddockProperties.class).getCaches().containsKey(cache)
-        || (beans.getBean(Protection.class).summary().describe().get("caches")
-                instanceof Map<?, ?> annotated
-            && annotated.containsKey(cache));
+  /** Returns the mode of a cache that an annotation names, even before its first use. */
+  private @Nullable Object declaredMode(String cache) {
+    return beans.getBean(Protection.class).summary().describe().get("caches")
+            instanceof Map<?, ?> modes
+        ? modes.get(cache)
+        : null;
   }
 
   private static WebEndpointResponse<Map<String, Object>> forbidden() {
@@ -182,7 +188,7 @@ public final class PaddockEndpoint {
       throw new InvalidEndpointRequestException(
           "say what to invalidate", "give one of key=..., tag=... and all=true");
     }
-    CacheReport known = caches().get(cache);
+    CacheReport known = Reports.of(beans, cache);
     if (known == null) {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
@@ -191,7 +197,7 @@ public final class PaddockEndpoint {
           "the cache is adopted",
           "evict through its cache manager, or DELETE /actuator/caches/{cache}");
     }
-    Cache<?, ?> found = known.engine();
+    Cache<?, ?> found = known.parts().get(0).engine();
     try {
       if (key != null) {
         invalidate(found, key);
@@ -218,10 +224,6 @@ public final class PaddockEndpoint {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));
   }
 
-  private Map<String, CacheReport> caches() {
-    return Reports.of(beans);
-  }
-
   private static Map<String, Object> describe(LoadLimitState limit) {
     return Map.of(
         "name",
@@ -239,20 +241,27 @@ public final class PaddockEndpoint {
   }
 
   private Map<String, Object> describe(CacheReport known) {
-    Cache<?, ?> cache = known.engine();
-    PaddockState state = known.paddock().state(cache.name());
+    Map<String, Cache<?, ?>> engines = new HashMap<>();
+    known.parts().forEach(part -> engines.put(part.engine().name(), part.engine()));
+    PaddockState state =
+        PaddockHealth.combined(
+            known.parts().stream()
+                .map(part -> part.paddock().state(part.engine().name()))
+                .toList());
     Map<String, Object> now = new LinkedHashMap<>();
     now.put("flights", state.flights());
-    now.put("queuedInvalidations", cache.queuedInvalidations());
+    now.put(
+        "queuedInvalidations",
+        known.parts().stream().mapToInt(part -> part.engine().queuedInvalidations()).sum());
     now.put("leasesHeld", state.leasesHeld());
     now.put("overdueLoads", state.overdueLoads());
     now.put("longestLoad", state.longestLoad().toString());
     Map<String, Object> hot = new LinkedHashMap<>();
-    hot.put("mostLoaded", top(cache, hotKeys::mostLoaded));
-    hot.put("mostWaitedFor", top(cache, hotKeys::mostWaitedFor));
-    hot.put("mostContended", top(cache, hotKeys::mostContended));
+    hot.put("mostLoaded", top(engines, hotKeys::mostLoaded));
+    hot.put("mostWaitedFor", top(engines, hotKeys::mostWaitedFor));
+    hot.put("mostContended", top(engines, hotKeys::mostContended));
     Map<String, Object> all = new LinkedHashMap<>();
-    all.put("enabled", cache.isEnabled());
+    all.put("enabled", engines.values().stream().anyMatch(Cache::isEnabled));
     all.put("mode", known.adopted() ? "adopted" : "native");
     all.put("protection", known.protectionName());
     all.put("report", known.describe());
@@ -261,25 +270,25 @@ public final class PaddockEndpoint {
     all.put(
         "problems",
         Protection.problems(beans).stream()
-            .filter(problem -> problem.cache().equals(cache.name()))
+            .filter(problem -> engines.containsKey(problem.cache()))
             .map(CacheProblem::message)
+            .distinct()
             .toList());
     all.put("hotKeys", hot);
     return all;
   }
 
   private static List<Map<String, Object>> top(
-      Cache<?, ?> cache, IntFunction<List<HotKeys.HotKey>> most) {
-    CacheConfiguration<?, ?> configuration = cache.configuration();
-    String prefix = configuration.keyPrefix() + cache.name() + ":";
+      Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> most) {
     return most.apply(Integer.MAX_VALUE).stream()
-        .filter(hot -> hot.cache().equals(cache.name()))
+        .filter(hot -> engines.containsKey(hot.cache()))
         .limit(HOT_KEYS)
-        .map(hot -> describe(hot, prefix))
+        .map(hot -> describe(hot, requireNonNull(engines.get(hot.cache()))))
         .toList();
   }
 
-  private static Map<String, Object> describe(HotKeys.HotKey hot, String prefix) {
+  private static Map<String, Object> describe(HotKeys.HotKey hot, Cache<?, ?> cache) {
+    String prefix = cache.configuration().keyPrefix() + cache.name() + ":";
     Map<String, Object> one = new LinkedHashMap<>();
     one.put("key", hot.key().startsWith(prefix) ? hot.key().substring(prefix.length()) : hot.key());
     one.put("loads", hot.loads());

@@ -93,7 +93,10 @@ public record PaddockHealth(String status, Map<String, Object> details) {
 
   /** Adds up the counts of several engines, and takes the worst of everything else. */
   static PaddockState combinedState(List<Paddock> engines) {
-    List<PaddockState> states = engines.stream().map(Paddock::state).toList();
+    return combined(engines.stream().map(Paddock::state).toList());
+  }
+
+  static PaddockState combined(List<PaddockState> states) {
     return new PaddockState(
         states.stream().allMatch(PaddockState::open),
         !states.isEmpty() && states.stream().allMatch(PaddockState::connected),

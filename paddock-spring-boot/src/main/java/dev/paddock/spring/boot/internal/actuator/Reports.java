@@ -8,13 +8,14 @@ import dev.paddock.Cache;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.actuator.CacheReport.Part;
 import dev.paddock.spring.boot.internal.adoption.CacheExpiry;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.Protection;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import java.time.Duration;
@@ -22,6 +23,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.cache.CacheManager;
@@ -32,6 +35,9 @@ final class Reports {
   private final CacheCounts counts;
   private final boolean processLimited;
   private final List<CacheManager> managers;
+  private final ProtectionSwitch modes;
+
+  private record Adopted(Paddock paddock, AdoptedCache cache) {}
 
   private Reports(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
@@ -39,14 +45,25 @@ final class Reports {
         Beans.existing(beans, CacheCounts.class).stream().findAny().orElseGet(CacheCounts::new);
     this.processLimited = beans.getBean(PaddockProperties.class).getMaxConcurrentLoads() != null;
     this.managers = Beans.existing(beans, CacheManager.class);
+    this.modes = beans.getBean(ProtectionSwitch.class);
   }
 
-  /** Returns the reports by cache name, which is escaped for Paddock's own caches. */
+  /**
+   * Returns the reports by cache name, which is escaped for Paddock's own caches. Renamed caches
+   * are added up under the name in their annotation.
+   */
   static Map<String, CacheReport> of(ConfigurableListableBeanFactory beans) {
-    return new Reports(beans).all();
+    Reports reports = new Reports(beans);
+    return reports.all(reports.modes.renames()::reportedName);
   }
 
-  private Map<String, CacheReport> all() {
+  /** Returns one of those reports, or else that of one renamed cache. */
+  static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
+    CacheReport listed = of(beans).get(name);
+    return listed != null ? listed : new Reports(beans).all(UnaryOperator.identity()).get(name);
+  }
+
+  private Map<String, CacheReport> all(UnaryOperator<String> rows) {
     Map<String, String> managed = new HashMap<>();
     managers.stream()
         .filter(manager -> new CacheGraph(manager).all(NativeCaching.class).findAny().isPresent())
@@ -58,88 +75,83 @@ final class Reports {
         all.putIfAbsent(cache.name(), own(paddock, cache, managed.get(cache.name())));
       }
     }
-    Map<String, CacheExpiry.Known> expiries = CacheExpiry.known(managers);
+    Map<String, CacheExpiry.Known> expiries = CacheExpiry.known(managers, rows);
     Protection.adoptedStores(beans)
-        .forEach(
-            store ->
-                store
-                    .caches()
-                    .forEach(
-                        cache ->
-                            all.compute(
-                                cache.name(),
-                                (name, same) ->
-                                    same != null && !same.adopted()
-                                        ? same
-                                        : adopted(
-                                            store.paddock(),
-                                            cache,
-                                            expiries.get(cache.name()),
-                                            same))));
+        .flatMap(store -> store.caches().map(cache -> new Adopted(store.paddock(), cache)))
+        .collect(Collectors.groupingBy(each -> rows.apply(each.cache.name())))
+        .forEach((name, same) -> all.putIfAbsent(name, adopted(name, same, expiries.get(name))));
     return all;
   }
 
   /** Properties do not apply to a cache that was built in code, which has no {@code name}. */
   private CacheReport own(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
+    List<Part> parts = List.of(new Part(paddock, cache));
     Figures figures = counts.of(cache.name());
     Advice advice =
         name == null
             ? null
             : Advice.of(
-                subject(name, false, cache, ProtectionMode.ON, config.timeToLive(), true), figures);
+                subject(name, false, parts, ProtectionMode.ON, config.timeToLive(), true), figures);
     return new CacheReport(
-        paddock, cache, false, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
+        parts, false, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
   }
 
-  /** A name has an engine for each connection factory. They share counts, but not observations. */
-  private CacheReport adopted(
-      Paddock paddock,
-      AdoptedCache cache,
-      CacheExpiry.@Nullable Known expiry,
-      @Nullable CacheReport same) {
+  /** The engines of one name on several factories share counts, but not observations. */
+  private CacheReport adopted(String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
+    List<Part> parts =
+        same.stream().map(each -> new Part(each.paddock, each.cache.engine())).toList();
+    Figures whileOn =
+        parts.stream()
+            .map(part -> part.engine().name())
+            .distinct()
+            .map(counts::of)
+            .reduce(Figures::plus)
+            .orElseThrow();
     Figures figures =
-        (same == null ? counts.of(cache.engine().name()) : same.figures())
-            .plus(cache.coordinator().observation().counts());
+        same.stream()
+            .map(each -> Figures.of(each.cache.coordinator().observation().counts()))
+            .reduce(whileOn, Figures::plus);
+    AdoptedCache cache = same.get(0).cache;
     Map<String, Object> settings = cache.options().inForce(cache.engine().configuration());
     Duration ttl = cache.options().timeToLive();
     if (ttl == null && expiry != null && expiry.timeToLive() != null) {
       ttl = expiry.timeToLive();
       settings.put("time-to-live", ttl.isZero() ? "none" : ttl.toString());
     }
-    ProtectionMode mode = beans.getBean(PaddockSwitch.class).get(cache.name());
+    ProtectionMode mode = modes.get(name);
     // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
     // The herds of an earlier observation say nothing about a cache that is protected now.
-    Figures basis = mode == ProtectionMode.ON ? counts.of(cache.engine().name()) : figures;
+    Figures basis = mode == ProtectionMode.ON ? whileOn : figures;
     Advice.Subject subject =
         subject(
-            cache.name(),
+            modes.renames().reportedName(name),
             true,
-            cache.engine(),
+            parts,
             mode,
             changeable,
             expiry != null && expiry.mayRefresh());
-    return new CacheReport(
-        paddock, cache.engine(), true, mode, settings, figures, Advice.of(subject, basis));
+    return new CacheReport(parts, true, mode, settings, figures, Advice.of(subject, basis));
   }
 
   private Advice.Subject subject(
       String name,
       boolean adopted,
-      Cache<?, ?> engine,
+      List<Part> parts,
       ProtectionMode mode,
       @Nullable Duration timeToLive,
       boolean mayRefresh) {
-    CacheConfiguration<?, ?> config = engine.configuration();
     return new Advice.Subject(
         name,
         adopted,
         mode,
         timeToLive,
-        mayRefresh && timeToLive != null && awaitsExpiries(engine, timeToLive),
-        counts.wasOverloaded(engine.name()),
-        limit(config, adopted));
+        mayRefresh
+            && timeToLive != null
+            && parts.stream().anyMatch(part -> awaitsExpiries(part.engine(), timeToLive)),
+        parts.stream().anyMatch(part -> counts.wasOverloaded(part.engine().name())),
+        limit(parts.get(0).engine().configuration(), adopted));
   }
 
   private boolean awaitsExpiries(Cache<?, ?> engine, Duration timeToLive) {

@@ -17,6 +17,7 @@ import dev.paddock.spring.boot.internal.connection.FactoryStores;
 import dev.paddock.spring.boot.internal.connection.Interception;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.writer.StoreWriters;
 import dev.paddock.spring.boot.internal.writer.WriterCalls;
@@ -71,12 +72,13 @@ public final class Adoption implements AutoCloseable {
 
   public Adoption(
       PaddockProperties properties,
+      ProtectionSwitch modes,
       Interception interception,
       Supplier<Function<FactoryRoute, AdoptedStore>> opener) {
     this.interception = interception;
     this.properties = properties;
     this.opener = opener;
-    this.names = new CacheNames(properties);
+    this.names = new CacheNames(properties, modes);
   }
 
   public Interception interception() {
@@ -173,7 +175,7 @@ public final class Adoption implements AutoCloseable {
   }
 
   private WriterCalls bind(RedisCacheWriter writer, Object owner, AdoptedStore store) {
-    return new WriterCalls(writer, store, names::configuredName, name -> keyPrefix(owner, name));
+    return new WriterCalls(writer, store, name -> keyPrefix(owner, name));
   }
 
   /**

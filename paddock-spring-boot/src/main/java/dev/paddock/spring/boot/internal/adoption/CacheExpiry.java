@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.data.redis.cache.RedisCache;
@@ -110,8 +111,8 @@ public final class CacheExpiry {
    */
   public record Known(@Nullable Duration timeToLive, boolean mayRefresh) {}
 
-  /** Describes the Redis caches that the managers have created, by name. */
-  public static Map<String, Known> known(List<?> managers) {
+  /** Describes the Redis caches that the managers have created, by their names in the report. */
+  public static Map<String, Known> known(List<?> managers, UnaryOperator<String> names) {
     Map<String, Known> all = new HashMap<>();
     managers.stream()
         .flatMap(manager -> new CacheGraph(manager).all(RedisCache.class))
@@ -119,7 +120,7 @@ public final class CacheExpiry {
             cache -> {
               RedisCacheConfiguration config = cache.getCacheConfiguration();
               all.merge(
-                  cache.getName(),
+                  names.apply(cache.getName()),
                   new Known(
                       fixedTtl(config),
                       !idles(config) && AdoptedWriter.isDirect(cache.getNativeCache())),

@@ -36,7 +36,10 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 public final class AdoptedStore {
   private static final Log log = Logs.of(AdoptedStore.class);
 
-  /** Tenants in cache names are common, so further names share one set of state and meters. */
+  /**
+   * Tenants in cache names are common, so further names share their state and meters: those of
+   * their declared name, or else those of {@link #OTHER}.
+   */
   private static final int MAX_NAMES = 256;
 
   private static final String OTHER = "(other)";
@@ -138,12 +141,19 @@ public final class AdoptedStore {
 
   /** Returns a cache, or null if it is to work as it does without Paddock. */
   public @Nullable AdoptedCache cache(String name) {
-    return find(name, byName, AdoptedOptions::isAdopted);
+    return named(
+        name, find(protection.renames().configuredName(name), byName, AdoptedOptions::isAdopted));
   }
 
   /** As {@link #cache}. A cache-aside was asked for in code, so {@code adopt} does not apply. */
   public @Nullable AdoptedCache aside(String name) {
-    return route.isRepointed() ? null : find(name, asides, AdoptedOptions::isEnabled);
+    return route.isRepointed() ? null : named(name, find(name, asides, AdoptedOptions::isEnabled));
+  }
+
+  private static @Nullable AdoptedCache named(String name, @Nullable AdoptedCache cache) {
+    return cache == null || cache.name().equals(name)
+        ? cache
+        : new AdoptedCache(name, cache.engine(), cache.options());
   }
 
   private @Nullable AdoptedCache find(
@@ -165,10 +175,8 @@ public final class AdoptedStore {
         || protection.isSwitched(name)) {
       return opened.computeIfAbsent(name, open).orElse(null);
     }
-    return opened
-        .computeIfAbsent(OTHER, open)
-        .map(shared -> new AdoptedCache(name, shared.engine(), shared.options()))
-        .orElse(null);
+    String declared = protection.renames().reportedName(name);
+    return opened.computeIfAbsent(declared.equals(name) ? OTHER : declared, open).orElse(null);
   }
 
   private Optional<AdoptedCache> open(String name) {
@@ -178,7 +186,10 @@ public final class AdoptedStore {
       options.apply(builder);
       AdoptedCache cache =
           new AdoptedCache(name, RawValues.build(builder, options.confirmLoads()), options);
-      cache.coordinator().recommendLimitAs(() -> LoadLimits.settingForOverload(name));
+      cache
+          .coordinator()
+          .recommendLimitAs(
+              () -> LoadLimits.settingForOverload(protection.renames().reportedName(name)));
       if (hasPool) {
         cache.coordinator().reservePermits();
       }

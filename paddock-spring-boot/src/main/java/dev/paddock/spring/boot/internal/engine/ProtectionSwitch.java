@@ -16,13 +16,16 @@ import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.NamedSettings;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.BindException;
@@ -65,32 +68,74 @@ public final class ProtectionSwitch
       return byName.getOrDefault(cache, byVariable.get(NamedSettings.letters(cache)));
     }
 
-    ProtectionMode get(String cache) {
-      return Objects.requireNonNullElse(own(cache), all);
+    ProtectionMode get(List<String> names) {
+      return names.stream().map(this::own).filter(Objects::nonNull).findFirst().orElse(all);
     }
   }
 
   /** A switch at runtime, and the properties at that moment. */
-  private record Switch(ProtectionMode mode, Configured then) {
+  private record Switch(ProtectionMode mode, Configured then, long sequence) {
     /** A refresh may take further protection away, but must not undo an operator's switch. */
-    ProtectionMode get(String cache, Configured now) {
-      ProtectionMode configured = now.get(cache);
-      return configured != then.get(cache) && configured.compareTo(mode) > 0 ? configured : mode;
+    ProtectionMode get(List<String> names, Configured now) {
+      ProtectionMode configured = now.get(names);
+      return configured != then.get(names) && configured.compareTo(mode) > 0 ? configured : mode;
     }
   }
 
   private final Environment environment;
   private final Configured atStartup;
+  private final Renames renames;
   private final ReentrantLock lock = new ReentrantLock();
   private final Map<String, Switch> switched = new ConcurrentHashMap<>();
   private final Map<AdoptedStore, Map<String, Coordinator>> engines = new HashMap<>();
   private Configured configured;
   private @Nullable Switch allSwitched;
+  private long switches;
 
   public ProtectionSwitch(PaddockProperties properties, Environment environment) {
     this.environment = environment;
     this.atStartup = Configured.of(properties);
     this.configured = atStartup;
+    this.renames = new Renames(properties);
+  }
+
+  public Renames renames() {
+    return renames;
+  }
+
+  /**
+   * Makes a cache follow the name in its annotation.
+   *
+   * @param needed whether that name has properties or has been switched
+   */
+  public void onRenamed(String declared, String cache, boolean needed) {
+    if (renames.add(declared, cache, needed)) {
+      lock.lock();
+      try {
+        engines.forEach(
+            (store, byName) -> {
+              Coordinator engine = byName.get(cache);
+              if (engine != null) {
+                apply(store, cache, engine);
+              }
+            });
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /** A cache's own name comes first. */
+  private List<String> namesOf(String cache) {
+    return Stream.concat(Stream.of(cache), renames.declaredNames(cache).stream()).toList();
+  }
+
+  private @Nullable Switch lastSwitch(List<String> names) {
+    return names.stream()
+        .map(switched::get)
+        .filter(Objects::nonNull)
+        .max(Comparator.comparingLong(Switch::sequence))
+        .orElse(allSwitched);
   }
 
   @Override
@@ -98,8 +143,9 @@ public final class ProtectionSwitch
     requireNonNull(cache, "cache");
     lock.lock();
     try {
-      Switch last = switched.getOrDefault(cache, allSwitched);
-      return last == null ? configured.get(cache) : last.get(cache, configured);
+      List<String> names = namesOf(cache);
+      Switch last = lastSwitch(names);
+      return last == null ? configured.get(names) : last.get(names, configured);
     } finally {
       lock.unlock();
     }
@@ -119,7 +165,7 @@ public final class ProtectionSwitch
             throw new IllegalStateException(
                 MAX_NAMES + " caches have been switched by name. Switch all caches instead.");
           }
-          switched.put(cache, new Switch(mode, configured));
+          switched.put(cache, new Switch(mode, configured, ++switches));
           report("cache \"" + cache + "\"", mode);
         });
   }
@@ -130,7 +176,7 @@ public final class ProtectionSwitch
     change(
         () -> {
           switched.clear();
-          allSwitched = new Switch(mode, configured);
+          allSwitched = new Switch(mode, configured, ++switches);
           report("all caches", mode);
         });
   }
@@ -185,7 +231,7 @@ public final class ProtectionSwitch
   }
 
   /** Whether a cache has been switched by name, and so needs an engine of its own. */
-  boolean isSwitched(String cache) {
+  public boolean isSwitched(String cache) {
     return switched.containsKey(cache);
   }
 
@@ -220,7 +266,8 @@ public final class ProtectionSwitch
     if (mode == ProtectionMode.ON) {
       store.connect();
     }
-    boolean revokes = allSwitched != null || isSwitched(cache) || mode != atStartup.get(cache);
+    List<String> names = namesOf(cache);
+    boolean revokes = lastSwitch(names) != null || mode != atStartup.get(names);
     engine.setBypass(
         mode == ProtectionMode.ON
             ? null

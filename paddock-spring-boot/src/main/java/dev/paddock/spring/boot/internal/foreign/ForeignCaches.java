@@ -147,14 +147,10 @@ public final class ForeignCaches {
     String configured = adoption.names().configuredName(name);
     Kind kind = isRequested(configured) ? kind(cache) : Kind.OTHER;
     Shared common = kind == Kind.OTHER ? null : shared(redis);
-    AdoptedCache adopted = common == null ? null : common.store.cache(configured);
+    AdoptedCache adopted = common == null ? null : common.store.cache(name);
     return common == null || adopted == null
         ? null
-        : new ForeignCache(
-            common,
-            cache,
-            new AdoptedCache(name, adopted.engine(), adopted.options()),
-            kind == Kind.TRANSACTION_AWARE);
+        : new ForeignCache(common, cache, adopted, kind == Kind.TRANSACTION_AWARE);
   }
 
   /** The engine changes if the application restarts its factory. */

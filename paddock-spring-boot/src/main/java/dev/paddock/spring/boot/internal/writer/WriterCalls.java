@@ -14,7 +14,6 @@ import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.cache.RedisCacheWriter;
@@ -24,23 +23,17 @@ public final class WriterCalls {
   private final AdoptedStore store;
   private final StoreWriters siblings;
   private final WriterBinding writer;
-  private final UnaryOperator<String> configuredNames;
 
   /**
    * Binds a writer to the engine of its connection factory.
    *
-   * @param configuredNames returns the name under which a cache's properties are set
    * @param prefixes returns a cache's key prefix, or null if it has none or it is not known
    */
   public WriterCalls(
-      RedisCacheWriter target,
-      AdoptedStore store,
-      UnaryOperator<String> configuredNames,
-      Function<String, @Nullable String> prefixes) {
+      RedisCacheWriter target, AdoptedStore store, Function<String, @Nullable String> prefixes) {
     this.store = store;
     this.siblings = StoreWriters.of(store);
     this.writer = siblings.bind(target, prefixes);
-    this.configuredNames = configuredNames;
   }
 
   public WriterBinding writer() {
@@ -53,11 +46,7 @@ public final class WriterCalls {
 
   /** Returns a cache, or null if it is to work as it does without Paddock. */
   public @Nullable AdoptedCache cache(String name) {
-    String configured = configuredNames.apply(name);
-    AdoptedCache cache = store.cache(configured);
-    return cache == null || configured.equals(name)
-        ? cache
-        : new AdoptedCache(name, cache.engine(), cache.options());
+    return store.cache(name);
   }
 
   /**

@@ -1,0 +1,85 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.engine;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names in annotations, called <em>declared</em> names, for the caches that a manager renames.
+ * A tenant manager may turn {@code plans} into {@code north:plans}. Bounded and thread-safe.
+ */
+public final class Renames {
+  private static final int MAX_NAMES = 10_000;
+
+  /**
+   * Several declared names may lead to one cache, as {@code plans#1h} and {@code plans#5m} do.
+   *
+   * @param configured the first name that has properties, beginning with the cache's own
+   */
+  private record Origin(List<String> declared, @Nullable String configured) {}
+
+  private static final Origin NONE = new Origin(List.of(), null);
+
+  private final PaddockProperties properties;
+  private final Map<String, Origin> origins = new ConcurrentHashMap<>();
+
+  Renames(PaddockProperties properties) {
+    this.properties = properties;
+  }
+
+  /**
+   * Notes a rename, and returns whether that has changed anything.
+   *
+   * @param needed whether to make room for it. Every annotated call teaches its names again
+   */
+  boolean add(String declared, String name, boolean needed) {
+    if (declaredNames(name).contains(declared)) {
+      return false;
+    }
+    if (origins.size() >= MAX_NAMES) {
+      if (!needed) {
+        return false;
+      }
+      origins.clear();
+    }
+    origins.compute(name, (same, known) -> with(known == null ? NONE : known, declared, name));
+    return true;
+  }
+
+  private Origin with(Origin known, String declared, String name) {
+    List<String> all =
+        Stream.concat(known.declared.stream(), Stream.of(declared)).distinct().toList();
+    return new Origin(
+        all,
+        Stream.concat(Stream.of(name), all.stream())
+            .filter(each -> CacheOptions.isConfigured(each, properties))
+            .findFirst()
+            .orElse(null));
+  }
+
+  /** Returns nothing for a cache that is not known to be renamed. */
+  List<String> declaredNames(String name) {
+    return origins.getOrDefault(name, NONE).declared;
+  }
+
+  /** Returns the name under which a cache's properties are set. */
+  public String configuredName(String name) {
+    return requireNonNullElse(origins.getOrDefault(name, NONE).configured, name);
+  }
+
+  /** Returns a cache's name in the report and in advice. A property for that name reaches it. */
+  public String reportedName(String name) {
+    Origin origin = origins.get(name);
+    return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));
+  }
+}

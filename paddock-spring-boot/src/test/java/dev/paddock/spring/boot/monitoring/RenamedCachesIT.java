@@ -1,0 +1,194 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.monitoring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.paddock.HotKeys;
+import dev.paddock.spring.boot.fixture.HeldQuery;
+import dev.paddock.spring.boot.fixture.HomeMade;
+import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
+import dev.paddock.testkit.RedisServerProcess;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/** A manager calls the cache {@code books} by names such as {@code books-north}. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class RenamedCachesIT {
+  private final RedisServerProcess redis = RedisServerProcess.start();
+  private volatile String tenant = "north";
+  private Instance app;
+  private PaddockEndpoint endpoint;
+
+  enum Kind {
+    ADOPTED,
+    HIDDEN_BY_A_DECORATOR,
+    COORDINATED
+  }
+
+  private record Disguise(String name, Cache target) implements InvocationHandler {
+    @Override
+    public Object invoke(Object proxy, Method method, Object[] args) throws Throwable {
+      return method.getName().equals("getName")
+          ? name
+          : AopUtils.invokeJoinpointUsingReflection(target, method, args);
+    }
+  }
+
+  private CacheManager manager(Kind kind, RedisConnectionFactory factory) {
+    if (kind == Kind.COORDINATED) {
+      return new HomeMade.Manager(name -> new HomeMade.InHash(name, factory)) {
+        @Override
+        public Cache getCache(String name) {
+          return super.getCache(name + "-" + tenant);
+        }
+      };
+    }
+    return new RedisCacheManager(
+        RedisCacheWriter.nonLockingRedisCacheWriter(factory),
+        RedisCacheConfiguration.defaultCacheConfig().entryTtl(Duration.ofMinutes(7))) {
+      @Override
+      public Cache getCache(String name) {
+        Cache cache = super.getCache(name + "-" + tenant);
+        return kind == Kind.ADOPTED
+            ? cache
+            : (Cache)
+                Proxy.newProxyInstance(
+                    Cache.class.getClassLoader(),
+                    new Class<?>[] {Cache.class},
+                    new Disguise(name, cache));
+      }
+    };
+  }
+
+  private void start(Kind kind, String... properties) {
+    var common =
+        Stream.of(
+            "paddock.report-interval=1h",
+            "paddock.allow-endpoint-switch=true",
+            "paddock.defaults.coordinate=" + (kind == Kind.COORDINATED));
+    app =
+        new Instance(
+            redis.port(),
+            Instance.manager(factory -> manager(kind, factory)),
+            Stream.concat(common, Stream.of(properties)).toArray(String[]::new));
+    endpoint =
+        new PaddockEndpoint(
+            app.context.getBeanFactory(), app.context.getBean(HotKeys.class), List::of);
+  }
+
+  @AfterEach
+  void stop() {
+    app.close();
+    redis.close();
+  }
+
+  /** Loads a new key, and returns whether that load had a lease. */
+  private boolean isProtected(String name) {
+    tenant = name;
+    app.awaitIdle();
+    redis.console().command("FLUSHALL");
+    String id = UUID.randomUUID().toString();
+    return !app.library.find(id, () -> "" + redis.console().command("KEYS", "pdk:*")).equals("[]");
+  }
+
+  private Object shown(String cache, String part, String field) {
+    return ((Map<?, ?>) endpoint.one(cache).get(part)).get(field);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void switchOfTheDeclaredName_coversOldAndNewTenants(Kind kind) {
+    start(kind, "paddock.caches[books-east].max-load-time=1m");
+    assertThat(List.of("north", "east")).allMatch(this::isProtected);
+
+    assertThat(endpoint.switchOne("books", "off").getStatus()).isEqualTo(204);
+    assertThat(List.of("north", "east", "south")).noneMatch(this::isProtected);
+
+    endpoint.switchOne("books", "on");
+    assertThat(List.of("north", "east", "south")).allMatch(this::isProtected);
+  }
+
+  @Test
+  void switchOfTheDeclaredName_releasesWaiters() {
+    start(Kind.ADOPTED);
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = Instance.herd(4, library -> library.find("1", query), app);
+
+    endpoint.switchOne("books", "off");
+
+    query.awaitRuns(4);
+    query.release();
+    assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
+  }
+
+  @Test
+  void oneTenant_canBeSwitched_andTheLaterSwitchWins() {
+    start(Kind.ADOPTED);
+    assertThat(List.of("north", "south")).allMatch(this::isProtected);
+
+    endpoint.switchOne("books", "off");
+    assertThat(endpoint.switchOne("books-north", "on").getStatus()).isEqualTo(204);
+    assertThat(List.of("north", "south")).map(this::isProtected).containsExactly(true, false);
+
+    endpoint.switchOne("books", "off");
+    assertThat(isProtected("north")).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lists", "books"})
+  void moreTenantsThanEngines_areAddedUp_andSwitched(String configured) {
+    start(Kind.ADOPTED, "paddock.caches." + configured + ".max-load-time=1m");
+    List<String> tenants = IntStream.range(0, 270).mapToObj(i -> "t" + i).toList();
+
+    assertThat(tenants).allMatch(this::isProtected);
+
+    assertThat(shown("books", "report", "calls")).isEqualTo(270L);
+    assertThat(shown("books", "settings", "time-to-live")).isEqualTo("PT7M");
+    assertThat(((Map<?, ?>) endpoint.all().get("caches")).keySet())
+        .asString()
+        .doesNotContain("books-", "(other)");
+    endpoint.switchOne("books", "off");
+    assertThat(tenants).noneMatch(this::isProtected);
+  }
+
+  @Test
+  void overloadOfOneTenant_leadsToALimitForAll() {
+    start(Kind.ADOPTED);
+
+    String warning = app.overload();
+    String advice = (String) ((Map<?, ?>) shown("books", "report", "advice")).get("property");
+
+    assertThat(warning).endsWith(advice);
+    assertThat(shown("books-north", "report", "advice")).asString().contains(advice);
+    app.close();
+    start(Kind.ADOPTED, advice.lines().toArray(String[]::new));
+    tenant = "south";
+    assertThat(app.library.find("1", () -> "" + endpoint.all().get("loadLimits")))
+        .contains("permits=4", "running=1");
+  }
+}
