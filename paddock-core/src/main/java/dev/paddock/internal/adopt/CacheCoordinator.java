@@ -18,6 +18,7 @@ import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Refreshes;
+import dev.paddock.internal.claim.UnprotectedLoads;
 import dev.paddock.internal.claim.WaitCounter;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.entry.EntryFactory;
@@ -53,6 +54,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
   private final Set<ClaimCall<K, V>> unanswered = ConcurrentHashMap.newKeySet();
   private final Observation observation;
+  private final UnprotectedLoads unprotectedLoads = new UnprotectedLoads();
   private volatile @Nullable Bypass bypass;
   private volatile boolean readsFail;
 
@@ -171,6 +173,11 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Observation observation() {
     return observation;
+  }
+
+  @Override
+  public UnprotectedLoads unprotectedLoads() {
+    return unprotectedLoads;
   }
 
   @Override

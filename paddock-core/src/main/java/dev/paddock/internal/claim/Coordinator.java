@@ -115,6 +115,8 @@ public interface Coordinator {
   /** The counts of all times during which the cache was observed. */
   Observation observation();
 
+  UnprotectedLoads unprotectedLoads();
+
   /** Runs what must not run on a thread of the store. After closing, it uses the calling thread. */
   Executor executor();
 }

@@ -34,12 +34,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.target.HotSwappableTargetSource;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -189,6 +191,30 @@ final class ReportIT {
     }
 
     assertThat(books(app, "report").get("advice")).asString().contains("books.early-refresh=1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ADOPTED, ON", "ADOPTED, OBSERVE", "CUSTOM_WRITER, ON", "OWN, ON"})
+  void getsAndPuts_countAsUnprotectedLoads_untilTheyAreConverted(Kind kind, ProtectionMode mode) {
+    Instance app = start(kind);
+    app.context.getBean(PaddockSwitch.class).setAll(mode);
+    Cache cache = app.cache("books");
+    cache.get("never loaded");
+    cache.put("never missed", "Tides");
+    cache.get("converted", () -> "Tides");
+    app.library.twoCaches("annotated", () -> "Tides");
+    List.of("converted", "annotated").forEach(key -> cache.put(key, "changed"));
+    assertThat(books(app, "report")).containsEntry("loads", 2L).doesNotContainKey("note");
+
+    IntStream.range(0, 16).forEach(caller -> assertThat(cache.get("1")).isNull());
+    IntStream.range(0, 17).forEach(caller -> cache.put("1", "Tides"));
+
+    assertThat(books(app, "report"))
+        .containsEntry("loads", 18L)
+        .containsEntry("unprotectedLoads", 16L);
+    assertThat(books(app, "report").get("note"))
+        .asString()
+        .contains("not protected", "cache.get(key, () -> load(key))");
   }
 
   @Test

@@ -6,7 +6,9 @@ package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.internal.Capabilities;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -33,8 +35,32 @@ record CacheReport(
     return protection.name().toLowerCase(Locale.ROOT);
   }
 
+  private long unprotectedLoads() {
+    return parts.stream()
+        .mapToLong(part -> Coordinator.of(part.engine).unprotectedLoads().count())
+        .sum();
+  }
+
+  /** Returns the change of code that would protect more of the cache's loads, or null. */
+  @Nullable String note() {
+    if (unprotectedLoads() == 0) {
+      return null;
+    }
+    return "misses of code that calls get and then put are not protected; replace both calls with "
+        + (Capabilities.WRITER_LOADS
+            ? "cache.get(key, () -> load(key))"
+            : "@Cacheable on the method that loads");
+  }
+
   Map<String, Object> describe() {
     Map<String, Object> all = new LinkedHashMap<>(figures.describe());
+    long unprotected = unprotectedLoads();
+    all.put("loads", figures.loads() + unprotected);
+    all.put("unprotectedLoads", unprotected);
+    String note = note();
+    if (note != null) {
+      all.put("note", note);
+    }
     if (advice != null) {
       all.put("advice", Map.of("property", advice.property(), "reason", advice.reason()));
     }

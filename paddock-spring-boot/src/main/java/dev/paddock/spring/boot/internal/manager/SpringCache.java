@@ -15,7 +15,9 @@ import dev.paddock.StoreException;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.claim.Claimant;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spring.boot.internal.NativeCaching;
+import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
@@ -105,7 +107,12 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public @Nullable ValueWrapper get(Object key) {
     Object bound = bind(key);
-    return isTouched(bound) ? null : look(bound);
+    ValueWrapper found = isTouched(bound) ? null : look(bound);
+    // Spring's interceptor reads this way too, before a protected load.
+    if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
+      Coordinator.of(cache).unprotectedLoads().onMiss(identity(bound).hashCode());
+    }
+    return found;
   }
 
   @Override
@@ -400,6 +407,8 @@ public final class SpringCache implements Cache, NativeCaching {
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       outbox().record(rows -> rows.invalidate(cache, bound));
       noteRow(key);
+    } else if (WriteIntent.current() == WriteIntent.OTHER && cache.isEnabled()) {
+      Coordinator.of(cache).unprotectedLoads().onPut(identity(bound).hashCode());
     }
     ValueCheck check = outbox().checkOfPut(cache.name(), cache, bound);
     AtomicBoolean undone = new AtomicBoolean();

@@ -12,6 +12,7 @@ import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
@@ -61,12 +62,32 @@ public final class WriterCalls {
   }
 
   /** Serves a method whose first arguments are a cache's name and a key or pattern. */
-  @SuppressWarnings("unchecked") // The interface declares the loader's type.
   public @Nullable Object serve(MethodInvocation call, String name, byte[] key) throws Throwable {
     AdoptedCache cache = cache(name);
     if (cache == null) {
       return passThrough(call);
     }
+    Object result = serve(call, cache, key);
+    Bypass bypass = cache.bypass();
+    if (bypass == null || bypass.observation() != null) {
+      countUnprotected(call.getMethod().getName(), cache, key, result);
+    }
+    return result;
+  }
+
+  /** Reports the misses and puts of the application's own code. */
+  private static void countUnprotected(
+      String method, AdoptedCache cache, byte[] key, @Nullable Object result) {
+    if (result == null && method.equals("get") && WriterRead.current() == null) {
+      cache.coordinator().unprotectedLoads().onMiss(Arrays.hashCode(key));
+    } else if (method.startsWith("put") && WriteIntent.current() == WriteIntent.OTHER) {
+      cache.coordinator().unprotectedLoads().onPut(Arrays.hashCode(key));
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The interface declares the loader's type.
+  private @Nullable Object serve(MethodInvocation call, AdoptedCache cache, byte[] key)
+      throws Throwable {
     @Nullable Object[] args = call.getArguments();
     String method = call.getMethod().getName();
     adjustExpiry(cache, key, method, args);
