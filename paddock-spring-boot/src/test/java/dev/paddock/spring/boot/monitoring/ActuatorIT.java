@@ -14,6 +14,7 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -30,9 +31,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.json.JsonParserFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -245,6 +249,21 @@ final class ActuatorIT {
         assertThat(closed.at("status")).isEqualTo("OUT_OF_SERVICE");
       }
     }
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void observing_logsTheAddressOfTheReport(CapturedOutput log) {
+    start(
+            requireNonNull(server).port(),
+            "--spring.main.sources=" + Instance.Setup.class.getName(),
+            "--" + Instance.ADOPTED,
+            "--paddock.caches.posts.protection=observe",
+            "--management.endpoints.web.base-path=/manage")
+        .close();
+
+    assertThat(log.getAll())
+        .contains("protects 1 of 2 cacheable methods and observes 1", "at /manage/paddock.");
   }
 
   @Test

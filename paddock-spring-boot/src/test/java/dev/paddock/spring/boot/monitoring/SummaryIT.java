@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -121,6 +122,24 @@ final class SummaryIT {
           .contains("Library.sync(")
           .doesNotContain("Library.future(", "Library.syncMono(");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', set paddock.report-interval", "1h, logged to dev.paddock.spring.boot.Report"})
+  void observing_saysWhatIsObserved_andWhereTheReportIs(
+      String interval, String where, CapturedOutput log) {
+    new Instance(
+            REDIS.port(),
+            ADOPTED,
+            "paddock.defaults.protection=observe",
+            "paddock.report-interval=" + interval)
+        .close();
+
+    assertThat(log.getAll())
+        .contains("Paddock observes 13 of 14 cacheable methods", where)
+        .containsPattern("observed: .*Library.find\\(")
+        .containsPattern("not protected: .*Library.findAndPut\\(")
+        .doesNotContain("Paddock protects");
   }
 
   @Test

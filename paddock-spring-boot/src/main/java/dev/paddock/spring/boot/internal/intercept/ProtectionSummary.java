@@ -47,6 +47,7 @@ import org.springframework.cache.interceptor.CachePutOperation;
 import org.springframework.cache.interceptor.CacheableOperation;
 import org.springframework.cache.interceptor.SimpleCacheResolver;
 import org.springframework.core.MethodClassKey;
+import org.springframework.core.env.Environment;
 import org.springframework.data.repository.Repository;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -109,19 +110,31 @@ public final class ProtectionSummary {
       }
     }
     new IdleProperties(beans, properties).report(annotatedNames, caches, readFirst);
-    if (methods.isEmpty()) {
-      return;
+    if (!methods.isEmpty()) {
+      write();
     }
-    StringBuilder text =
-        new StringBuilder(
-            "Paddock protects "
-                + protectedMethods().size()
-                + " of "
-                + methods.size()
-                + " cacheable methods. Caches: "
-                + modes());
+  }
+
+  private void write() {
+    List<String> watched = methods.keySet().stream().filter(this::isObserved).toList();
+    int protects = protectedMethods().size();
+    String ofAll = " of " + methods.size() + " cacheable methods";
+    StringBuilder text = new StringBuilder("Paddock ");
+    if (watched.isEmpty()) {
+      text.append("protects " + protects + ofAll + ".");
+    } else {
+      text.append(
+              protects == 0
+                  ? "observes " + watched.size() + ofAll
+                  : "protects " + protects + ofAll + " and observes " + watched.size())
+          .append(", to count the loads that it could avoid. " + whereTheReportIs());
+    }
+    text.append(" Caches: " + modes());
     unprotectedMethods()
-        .forEach((method, reason) -> text.append("\n  not protected: " + method + ": " + reason));
+        .forEach(
+            (method, reason) ->
+                text.append(watched.contains(method) ? "\n  observed: " : "\n  not protected: ")
+                    .append(method + ": " + reason));
     if (!Capabilities.WRITER_LOADS) {
       text.append("\n  not protected before Spring Boot 3.4: Cache.get(key, Callable)");
     }
@@ -130,6 +143,30 @@ public final class ProtectionSummary {
     } else {
       log.info(text);
     }
+  }
+
+  private String whereTheReportIs() {
+    if (beans.containsBean("paddockEndpoint")) {
+      String base =
+          beans
+              .getBean("environment", Environment.class)
+              .getProperty("management.endpoints.web.base-path", "/actuator");
+      return "The report is at " + base.replaceFirst("/$", "") + "/paddock.";
+    }
+    return properties.getReportInterval() != null
+        ? "The report is logged to dev.paddock.spring.boot.Report."
+        : "To see the report, set paddock.report-interval=10m, or expose /actuator/paddock.";
+  }
+
+  /** Whether a method has an observed cache and no protected one. */
+  private boolean isObserved(String method) {
+    Verdict verdict = requireNonNull(methods.get(method));
+    Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
+    List<ProtectionMode> modes =
+        (names.isEmpty() ? Set.of("") : names)
+            .stream().map(beans.getBean(ProtectionSwitch.class)::get).toList();
+    return modes.contains(ProtectionMode.OBSERVE)
+        && (verdict.isProtected() ? switchedOff(method) != null : verdict.equals(Verdict.UNKNOWN));
   }
 
   /** Lists a lazy bean's methods without creating it. */
