@@ -32,6 +32,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.json.JsonParserFactory;
@@ -46,6 +48,7 @@ import org.springframework.context.annotation.Configuration;
 /** The endpoints of the actuator, over HTTP, of a whole application on a real server. */
 final class ActuatorIT {
   private static final Duration LONG = Duration.ofSeconds(60);
+  private static final String EXPOSED = "management.endpoints.web.exposure.include";
   private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static @Nullable RedisServerProcess server;
   private static @Nullable ConfigurableApplicationContext context;
@@ -90,19 +93,19 @@ final class ActuatorIT {
   }
 
   private static ConfigurableApplicationContext start(int redisPort, String... more) {
-    return new SpringApplication(Application.class)
-        .run(
-            Stream.concat(
-                    Stream.of(
-                        "--server.port=0",
-                        "--spring.data.redis.host=127.0.0.1",
-                        "--spring.data.redis.port=" + redisPort,
-                        "--management.endpoints.web.exposure.include=health,paddock",
-                        "--management.endpoint.health.show-details=always",
-                        "--management.endpoint.health.probes.enabled=true",
-                        "--management.health.redis.enabled=false"),
-                    Stream.of(more))
-                .toArray(String[]::new));
+    SpringApplication application = new SpringApplication(Application.class);
+    application.setDefaultProperties(Map.of(EXPOSED, "health,paddock"));
+    return application.run(
+        Stream.concat(
+                Stream.of(
+                    "--server.port=0",
+                    "--spring.data.redis.host=127.0.0.1",
+                    "--spring.data.redis.port=" + redisPort,
+                    "--management.endpoint.health.show-details=always",
+                    "--management.endpoint.health.probes.enabled=true",
+                    "--management.health.redis.enabled=false"),
+                Stream.of(more))
+            .toArray(String[]::new));
   }
 
   private static Answer ask(ConfigurableApplicationContext of, String method, String path) {
@@ -264,6 +267,33 @@ final class ActuatorIT {
 
     assertThat(log.getAll())
         .contains("protects 1 of 2 cacheable methods and observes 1", "at /manage/paddock.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"health, false", "paddock, true"})
+  void exposingEveryEndpoint_showsKeysOnlyIfPaddockIsNamedToo(String named, boolean shown) {
+    try (var open =
+            start(
+                requireNonNull(server).port(),
+                "--" + EXPOSED + "[0]=*",
+                "--" + EXPOSED + "[1]=" + named,
+                "--paddock.command-timeout=1m");
+        var lease =
+            open.getBean(LeaseLock.class)
+                .tryAcquire("login:token", LeaseOptions.defaults().leaseTime(LONG))
+                .orElseThrow()) {
+      open.getBean(Posts.class).route("token", named);
+
+      Answer all = ask(open, "GET", "/paddock");
+
+      assertThat(all.at("leases", "0", "name")).isEqualTo(shown ? lease.name() : "******");
+      assertThat(all.at("caches", "routes", "hotKeys", "mostLoaded", "0", "key"))
+          .asString()
+          .contains(shown ? "token" : "******");
+      assertThat(List.of(all, ask(open, "GET", "/paddock/routes")))
+          .map(answer -> answer.body().contains("token"))
+          .containsOnly(shown);
+    }
   }
 
   @Test

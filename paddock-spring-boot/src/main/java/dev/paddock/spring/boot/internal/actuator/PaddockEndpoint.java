@@ -37,6 +37,9 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
 import org.springframework.lang.Nullable;
 
 /**
@@ -54,7 +57,8 @@ import org.springframework.lang.Nullable;
  *
  * <p>A cache that does not exist is answered with 404, a request that names none or several of
  * {@code key}, {@code tag} and {@code all} with 400, and 503 means that the store does not answer:
- * the invalidation may or may not have happened, and is to be repeated. Hot keys are data of users.
+ * the invalidation may or may not have happened, and is to be repeated. Hot keys and the names of
+ * locks are user data, and are masked unless the endpoint is exposed by name.
  */
 @WebEndpoint(id = "paddock")
 @SuppressWarnings(
@@ -62,11 +66,13 @@ import org.springframework.lang.Nullable;
 public final class PaddockEndpoint {
   private static final int HOT_KEYS = 10;
   private static final int FORBIDDEN = 403;
+  private static final String MASK = "******";
 
   private final ConfigurableListableBeanFactory beans;
   private final HotKeys hotKeys;
   private final Supplier<List<Lease>> leases;
   private final boolean allowsSwitch;
+  private final boolean showsKeys;
 
   public PaddockEndpoint(
       ConfigurableListableBeanFactory beans, HotKeys hotKeys, Supplier<List<Lease>> leases) {
@@ -74,6 +80,13 @@ public final class PaddockEndpoint {
     this.hotKeys = hotKeys;
     this.leases = leases;
     this.allowsSwitch = beans.getBean(PaddockProperties.class).isAllowEndpointSwitch();
+    // With "*", adding the dependency would publish keys without anybody having decided that.
+    this.showsKeys =
+        Binder.get(beans.getBean("environment", Environment.class))
+            .bind("management.endpoints.web.exposure.include", Bindable.listOf(String.class))
+            .orElseGet(List::of)
+            .stream()
+            .anyMatch("paddock"::equalsIgnoreCase);
   }
 
   /** Describes the store, the leases of the process, and all caches. */
@@ -89,7 +102,7 @@ public final class PaddockEndpoint {
     List<Map<String, Object>> held = new ArrayList<>();
     for (Lease lease : leases.get()) {
       Map<String, Object> one = new LinkedHashMap<>();
-      one.put("name", lease.name());
+      one.put("name", showsKeys ? lease.name() : MASK);
       one.put("holder", lease.holder());
       one.put("fencingToken", lease.fencingToken());
       one.put("remaining", lease.remaining().toString());
@@ -278,7 +291,7 @@ public final class PaddockEndpoint {
     return all;
   }
 
-  private static List<Map<String, Object>> top(
+  private List<Map<String, Object>> top(
       Map<String, Cache<?, ?>> engines, IntFunction<List<HotKeys.HotKey>> most) {
     return most.apply(Integer.MAX_VALUE).stream()
         .filter(hot -> engines.containsKey(hot.cache()))
@@ -287,10 +300,11 @@ public final class PaddockEndpoint {
         .toList();
   }
 
-  private static Map<String, Object> describe(HotKeys.HotKey hot, Cache<?, ?> cache) {
+  private Map<String, Object> describe(HotKeys.HotKey hot, Cache<?, ?> cache) {
     String prefix = cache.configuration().keyPrefix() + cache.name() + ":";
     Map<String, Object> one = new LinkedHashMap<>();
-    one.put("key", hot.key().startsWith(prefix) ? hot.key().substring(prefix.length()) : hot.key());
+    String key = hot.key().startsWith(prefix) ? hot.key().substring(prefix.length()) : hot.key();
+    one.put("key", showsKeys ? key : MASK);
     one.put("loads", hot.loads());
     one.put("loadTime", hot.loadTime().toString());
     one.put("waits", hot.waits());
