@@ -11,6 +11,7 @@ import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.spi.Generation;
 import dev.paddock.spi.Invalidation;
 import dev.paddock.spi.Invalidator;
+import dev.paddock.spi.StoreKey;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -238,7 +239,7 @@ final class OutboxDelivery {
   private static String describe(OutboxRow row, Throwable error) {
     String text = OutboxLog.describe(error);
     return "cache "
-        + row.cache()
+        + StoreKey.of(row.cache())
         + ", "
         + decode(row)
             .thenApply(OutboxMessage::invalidation)

@@ -24,6 +24,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseRequest;
 import dev.paddock.spi.LeaseStore;
+import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 import java.util.Comparator;
@@ -182,7 +183,7 @@ public final class LeaseEngine {
           "the name of a lease must have 1 to "
               + NAME_CHARACTERS
               + " characters and no control characters, is \""
-              + name
+              + StoreKey.of(name)
               + "\"");
     }
     Limits.utf8("the name of a lease", name);

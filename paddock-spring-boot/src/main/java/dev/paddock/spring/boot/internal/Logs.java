@@ -4,8 +4,10 @@
  */
 package dev.paddock.spring.boot.internal;
 
+import dev.paddock.spi.StoreKey;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 
 /** Loggers are named after the public package, so that logging settings outlast a class's moves. */
 public final class Logs {
@@ -13,6 +15,11 @@ public final class Logs {
 
   public static Log of(Class<?> type) {
     return named(type.getSimpleName());
+  }
+
+  /** Escapes control characters. A cache's name may come from a request, and could forge a line. */
+  public static String escaped(@Nullable Object text) {
+    return StoreKey.of(String.valueOf(text)).toString();
   }
 
   public static Log named(String name) {

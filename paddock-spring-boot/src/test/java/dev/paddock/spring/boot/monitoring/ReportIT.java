@@ -357,6 +357,22 @@ final class ReportIT {
     assertThat(endpoint(limited).all().get("loadLimits")).asString().contains("permits=16");
   }
 
+  /** An engine refuses the short name, and gets a digest of the long one. */
+  @Test
+  void lineBreakInACacheName_isEscapedInWarningsAndTheReport(CapturedOutput log) {
+    Instance app = start(ADOPTED, "paddock.report-interval=1s");
+
+    for (String name : List.of("short", "long".repeat(30))) {
+      app.cache(name + "\nFORGED").get("1");
+      app.cache(name + "\nFORGED").put("1", "Tides");
+    }
+
+    eventually(() -> log.getAll().contains("FORGED: misses"));
+    assertThat(log.getAll())
+        .contains("short\\u000aFORGED", "long\\u000aFORGED")
+        .doesNotContain("\nFORGED");
+  }
+
   @Test
   void intervalWithoutAUnit_failsStartup() {
     assertThatThrownBy(() -> start(ADOPTED, "paddock.report-interval=60"))

@@ -89,12 +89,12 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
         (name, report) -> {
           Map<String, Object> cells = new LinkedHashMap<>(report.settings());
           cells.putAll(report.describe());
-          cells.put("cache", name);
+          cells.put("cache", Logs.escaped(name));
           cells.put("protection", report.protectionName());
           rows.add(
               COLUMNS.stream().map(column -> cells.getOrDefault(column, "-").toString()).toList());
           if (report.note() != null) {
-            advice.append("\n# " + name + ": " + report.note());
+            advice.append("\n# " + Logs.escaped(name) + ": " + report.note());
           }
           if (report.advice() != null) {
             advice.append("\n# " + report.advice().reason() + "\n" + report.advice().property());

@@ -196,7 +196,11 @@ public final class AdoptedStore {
       protection.register(this, name, cache.coordinator());
       return Optional.of(cache);
     } catch (RuntimeException e) {
-      log.warn("Cache \"" + name + "\" works without stampede protection: " + e.getMessage());
+      log.warn(
+          "Cache \""
+              + Logs.escaped(name)
+              + "\" works without stampede protection: "
+              + e.getMessage());
       return Optional.empty();
     }
   }

@@ -212,7 +212,7 @@ public final class ProtectionSwitch
           .forEach(byName -> byName.keySet().forEach(name -> modes.put(name, text(get(name)))));
       log.warn(
           "A refresh has changed the protection properties. The caches in use now have "
-              + modes
+              + Logs.escaped(modes)
               + ".");
     }
   }

@@ -73,7 +73,7 @@ final class CacheHabits {
       if (!warnedOfLocal.getAndSet(true)) {
         log.warn(
             "Cache "
-                + name
+                + Logs.escaped(name)
                 + " does not return the values that other instances store, so each instance loads"
                 + " for itself. If the cache is not shared, set coordinate=false for it.");
       }
@@ -113,7 +113,7 @@ final class CacheHabits {
     if (!warnedOfKey.getAndSet(true)) {
       log.warn(
           "Cache "
-              + name
+              + Logs.escaped(name)
               + " has a key of type "
               + type.getName()
               + " that cannot be turned into text, so its loads are not coordinated. Give the"

@@ -153,7 +153,7 @@ public final class ForeignCache implements CommitRevocations.Target {
       Logs.of(ForeignCaches.class)
           .warn(
               "Cache "
-                  + adopted.name()
+                  + Logs.escaped(adopted.name())
                   + " may hold an outdated value, because evicting it failed with "
                   + e.getClass().getName());
     }

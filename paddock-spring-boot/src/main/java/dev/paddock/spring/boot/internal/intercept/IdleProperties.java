@@ -111,7 +111,7 @@ final class IdleProperties {
       }
     }
     if (!findings.isEmpty()) {
-      log.warn(String.join("\n  ", findings));
+      log.warn(String.join("\n  ", findings.stream().map(Logs::escaped).toList()));
     }
   }
 

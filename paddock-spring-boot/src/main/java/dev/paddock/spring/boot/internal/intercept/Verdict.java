@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import dev.paddock.spring.boot.internal.Logs;
+
 /** A cache's or method's mode, and for an unprotected one the reason and whether to warn of it. */
 record Verdict(String mode, String reason, boolean warn) {
   static final Verdict ADOPTED = new Verdict("adopted", "", false);
@@ -25,7 +27,7 @@ record Verdict(String mode, String reason, boolean warn) {
           true);
 
   static Verdict unprotected(String reason, boolean warn) {
-    return new Verdict("unprotected", reason, warn);
+    return new Verdict("unprotected", Logs.escaped(reason), warn);
   }
 
   boolean isProtected() {

@@ -27,7 +27,7 @@ final class CacheWarnings {
 
   void once(Object subject, String message) {
     if (subjects.size() < MAX_SUBJECTS && subjects.add(subject)) {
-      log.warn("cache \"" + cache + "\": " + message);
+      log.warn(Logs.escaped("cache \"" + cache + "\": " + message));
     }
   }
 }

@@ -329,7 +329,7 @@ final class OutboxCall {
         if (!(e instanceof DataAccessException) && !WARNED_OF_FAILURE.getAndSet(true)) {
           log.warn(
               "The outbox does not cover a write to cache "
-                  + cache.getName()
+                  + Logs.escaped(cache.getName())
                   + ", which rejected the eviction or its key with "
                   + e.getClass().getName());
         }

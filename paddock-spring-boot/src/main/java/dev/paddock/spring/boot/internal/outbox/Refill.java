@@ -59,7 +59,7 @@ final class Refill {
         // The application has asked for one clear only, so this is not its failure.
         log.warn(
             "Cache "
-                + cache.name()
+                + Logs.escaped(cache.name())
                 + " may hold old values, because repeating its clear failed with "
                 + e.getClass().getName());
       }

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.claim.Deleter;
+import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.SpareRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
@@ -100,7 +101,7 @@ public final class StoreWriters {
   }
 
   private static IllegalStateException notAdopted(String name) {
-    return new IllegalStateException("this process has not adopted cache " + name);
+    return new IllegalStateException("this process has not adopted cache " + Logs.escaped(name));
   }
 
   /**
