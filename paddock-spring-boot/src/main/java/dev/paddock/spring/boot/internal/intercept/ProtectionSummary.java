@@ -161,11 +161,8 @@ public final class ProtectionSummary {
   /** Whether a method has an observed cache and no protected one. */
   private boolean isObserved(String method) {
     Verdict verdict = requireNonNull(methods.get(method));
-    Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
-    List<ProtectionMode> modes =
-        (names.isEmpty() ? Set.of("") : names)
-            .stream().map(beans.getBean(ProtectionSwitch.class)::get).toList();
-    return modes.contains(ProtectionMode.OBSERVE)
+    ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
+    return cachesOf(method).stream().anyMatch(cache -> modes.get(cache) == ProtectionMode.OBSERVE)
         && (verdict.isProtected() ? switchedOff(method) != null : verdict.equals(Verdict.UNKNOWN));
   }
 
@@ -365,18 +362,27 @@ public final class ProtectionSummary {
     return reasons;
   }
 
+  /** The empty name, which has the default mode, stands for what a resolver chooses. */
+  private Set<String> cachesOf(String method) {
+    Set<String> names = cachesOfMethods.getOrDefault(method, Set.of());
+    return names.isEmpty() && !caches.containsValue(Verdict.NATIVE) ? Set.of("") : names;
+  }
+
   /** Returns a reason if the protection of all caches that would protect a method is not on. */
   private @Nullable String switchedOff(String method) {
     ProtectionSwitch modes = beans.getBean(ProtectionSwitch.class);
     String reason = null;
-    for (String cache : cachesOfMethods.getOrDefault(method, Set.of())) {
+    for (String cache : cachesOf(method)) {
       Verdict verdict = caches.getOrDefault(cache, Verdict.UNKNOWN);
       if (verdict.isProtected() || verdict.equals(Verdict.UNKNOWN)) {
         ProtectionMode mode = modes.get(cache);
         if (mode == ProtectionMode.ON || verdict.equals(Verdict.NATIVE)) {
           return null;
         }
-        reason = "cache " + cache + " has protection=" + mode.name().toLowerCase(Locale.ROOT);
+        reason =
+            (cache.isEmpty() ? "its cache" : "cache " + cache)
+                + " has protection="
+                + mode.name().toLowerCase(Locale.ROOT);
       }
     }
     return reason;
