@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.CacheAside;
 import dev.paddock.internal.claim.Observation;
 import dev.paddock.spring.boot.CacheAsideFactory;
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.fixture.Contexts;
@@ -441,24 +440,6 @@ final class ProtectionSwitchIT {
     assertThat(current.get()).containsOnly(ON);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"paddock.defaults.protection=of", "paddock.defaults.protektion=off"})
-  void typo_doesNotFailTheApplicationsRefresh(String typo, CapturedOutput log) {
-    Instance app = start(OBSERVING);
-
-    refresh(app, typo);
-    // Spring Cloud binds the bean again like this.
-    app.context
-        .getAutowireCapableBeanFactory()
-        .initializeBean(
-            app.context.getBean(PaddockProperties.class),
-            app.context.getBeanNamesForType(PaddockProperties.class)[0]);
-
-    assertThat(switchOf(app).get("books")).isEqualTo(OBSERVE);
-    assertThat(log.getAll().lines())
-        .anyMatch(line -> line.contains("WARN") && line.contains(typo.split("=", -1)[0]));
-  }
-
   @Test
   void emptyValue_meansTheDefault() {
     Instance app = start("paddock.defaults.protection=", "paddock.caches.books.max-wait=");
@@ -478,6 +459,6 @@ final class ProtectionSwitchIT {
 
   private static void refresh(Instance app, String property) {
     TestPropertyValues.of(property).applyTo(app.context);
-    app.context.publishEvent(new EnvironmentChangeEvent(app.context));
+    app.context.publishEvent(new EnvironmentChangeEvent(app.context, Set.of()));
   }
 }

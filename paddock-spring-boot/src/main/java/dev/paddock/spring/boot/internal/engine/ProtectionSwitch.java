@@ -28,7 +28,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
@@ -194,17 +198,28 @@ public final class ProtectionSwitch
   @Override
   public void onApplicationEvent(ApplicationEvent event) {
     if (event.getClass().getName().equals(REFRESH)) {
-      try {
-        change(this::refresh);
-      } catch (BindException e) {
-        log.warn("Protection stays as it is, because " + e.getName() + " has an invalid value.");
+      change(this::refresh);
+    }
+  }
+
+  /** Keeps the mode of a mistyped {@code protection}, and skips every other invalid value. */
+  private record Lenient(Configured before) implements BindHandler {
+    @Override
+    public @Nullable Object onFailure(
+        ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error) {
+      if (target.getType().resolve() != ProtectionMode.class) {
+        return null;
       }
+      log.warn(name + " keeps its previous value. It must be on, observe or off.");
+      return name.getElement(1, Form.UNIFORM).equals("defaults")
+          ? before.all
+          : before.own(name.getElement(2, Form.ORIGINAL));
     }
   }
 
   private void refresh() {
     Configured before = configured;
-    configured = Configured.of(PropertyBinding.bind(environment));
+    configured = Configured.of(PropertyBinding.bind(environment, new Lenient(before)));
     if (!configured.equals(before)) {
       Map<String, String> modes = new TreeMap<>();
       engines

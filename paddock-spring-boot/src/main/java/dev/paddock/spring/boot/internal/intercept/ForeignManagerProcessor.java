@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
+import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.foreign.ForeignCaches;
 import dev.paddock.spring.boot.internal.foreign.ForeignProxies;
@@ -11,7 +12,7 @@ import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
@@ -27,9 +28,7 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
   public ForeignManagerProcessor(ConfigurableListableBeanFactory beans, Environment environment) {
     this.beans = beans;
     this.environment = environment;
-    this.proxies =
-        new ForeignProxies(
-            this::started, Beans.remembered(() -> PropertyBinding.bind(environment)));
+    this.proxies = new ForeignProxies(this::started, Beans.remembered(this::properties));
   }
 
   private @Nullable ForeignCaches started() {
@@ -47,12 +46,12 @@ public final class ForeignManagerProcessor implements BeanPostProcessor, Priorit
 
   /** A manager may be created before all post-processors, which is too early for other beans. */
   private boolean isRequested() {
-    try {
-      return ForeignCaches.requestedBy(PropertyBinding.bind(environment)) != null;
-    } catch (BindException e) {
-      // The properties bean reports it.
-      return false;
-    }
+    return ForeignCaches.requestedBy(properties()) != null;
+  }
+
+  /** The properties bean reports invalid values, with which a refresh goes on. */
+  private PaddockProperties properties() {
+    return PropertyBinding.bind(environment, new IgnoreErrorsBindHandler());
   }
 
   @Override

@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.settings;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
@@ -26,6 +27,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.core.Conventions;
 import org.springframework.util.DigestUtils;
 import org.springframework.util.unit.DataSize;
 
@@ -355,9 +358,10 @@ public final class CacheOptions {
   }
 
   /**
-   * Ignores an environment variable with an invalid value, so that the next value applies.
+   * Ignores an invalid value from an environment variable or a refresh, so that the next value
+   * applies.
    *
-   * @throws InvalidPropertyException if the value is a property's
+   * @throws InvalidPropertyException if the application was started with that property
    */
   static <T> void reject(
       String cache,
@@ -368,10 +372,22 @@ public final class CacheOptions {
     var invalid =
         new InvalidPropertyException(
             source(cache, properties, name, setting),
-            get(cache, properties, setting).orElseThrow(),
+            // Another thread may have rejected it already.
+            get(cache, properties, setting).map(String::valueOf).orElse(""),
             reason);
-    Variable variable = variable(cache, properties, setting).orElseThrow(() -> invalid);
-    NamedSettings.variables(properties).remove(variable);
+    Optional<Variable> variable = variable(cache, properties, setting);
+    if (variable.isPresent()) {
+      NamedSettings.variables(properties).remove(variable.get());
+    } else if (NamedSettings.of(properties).refreshed) {
+      CacheSettings holder =
+          own(cache, properties, setting).isPresent()
+              ? requireNonNull(properties.getCaches().get(cache))
+              : properties.getDefaults();
+      new BeanWrapperImpl(holder)
+          .setPropertyValue(Conventions.attributeNameToPropertyName(name), null);
+    } else {
+      throw invalid;
+    }
     Logs.of(PaddockProperties.class).warn("Ignoring " + invalid.getMessage());
   }
 

@@ -28,6 +28,9 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   final transient List<Variable> variables = new CopyOnWriteArrayList<>();
   transient boolean resolved;
 
+  /** Whether a refresh has brought values that startup has not checked. */
+  transient volatile boolean refreshed;
+
   static NamedSettings of(PaddockProperties properties) {
     return (NamedSettings) properties.getCaches();
   }

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -65,6 +66,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
 
   private final Environment environment;
+  private final AtomicBoolean bound = new AtomicBoolean();
 
   public PropertyBinding(Environment environment) {
     this.environment = environment;
@@ -72,8 +74,10 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
   @Override
   public BindHandler apply(BindHandler parent) {
-    return new Handler(
-        parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
+    Handler handler =
+        new Handler(parent, environment, warning -> Logs.of(PaddockProperties.class).warn(warning));
+    handler.boundBefore = bound;
+    return handler;
   }
 
   /**
@@ -85,7 +89,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     return bind(environment, BindHandler.DEFAULT);
   }
 
-  static PaddockProperties bind(Environment environment, BindHandler parent) {
+  /** Binds a copy, and lets the given handler decide about values of the wrong type. */
+  public static PaddockProperties bind(Environment environment, BindHandler parent) {
     PaddockProperties properties = new PaddockProperties();
     Binder.get(environment)
         .bind(
@@ -119,6 +124,9 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
 
     private @Nullable PaddockProperties properties;
 
+    /** Whether the context has bound its properties bean. */
+    private AtomicBoolean boundBefore = new AtomicBoolean();
+
     /** The variable that is being bound apart from the other properties. */
     private @Nullable String variable;
 
@@ -134,6 +142,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       var instance = context.getDepth() == 0 ? target.getValue() : null;
       if (instance != null && instance.get() instanceof PaddockProperties root) {
         properties = root;
+        NamedSettings.of(root).refreshed = isRefresh();
       }
       if (properties != null) {
         sought.add(asVariable(name, Form.UNIFORM));
@@ -186,14 +195,21 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       if (!isRefresh()) {
         return super.onFailure(name, target, context, error);
       }
-      log.accept(name + " is invalid, and will keep the application from starting. Correct it.");
+      warn(name + " is invalid, and will keep the application from starting. Correct it.");
       markBound(name, target, context);
       return null;
     }
 
-    /** Spring Cloud binds the same bean again. A failure would stop the whole refresh. */
+    /** Spring Cloud binds the bean again. A failure would stop the whole refresh. */
     private boolean isRefresh() {
-      return properties != null && NamedSettings.of(properties).resolved;
+      return properties != null && boundBefore.get();
+    }
+
+    /** Newer versions of Spring Cloud bind a new instance first, which would warn twice. */
+    private void warn(String warning) {
+      if (properties != null && NamedSettings.of(properties).resolved && warnings.add(warning)) {
+        log.accept(warning);
+      }
     }
 
     /** Spring would report a property without a result as unknown. */
@@ -226,14 +242,14 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         e.getUnboundProperties()
             .forEach(
                 unknown ->
-                    log.accept(
+                    warn(
                         unknown.getName()
                             + " is no property, and will keep the application from starting."));
       }
       if (properties != null && context.getDepth() == 0) {
         NamedSettings caches = NamedSettings.of(properties);
         properties = null;
-        if (!caches.resolved) {
+        if (!boundBefore.getAndSet(true)) {
           caches.resolved = true;
           readVariables(caches, context.getSources());
           warnings.forEach(log);
