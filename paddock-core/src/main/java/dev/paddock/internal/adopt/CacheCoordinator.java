@@ -191,8 +191,9 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public void recommendLimitAs(Supplier<String> setting) {
-    flights.waiting.recommendLimitAs(setting);
+  public void configureOverload(
+      List<Class<? extends Throwable>> exceptions, Supplier<String> setting) {
+    flights.waiting.configureOverload(exceptions, setting);
   }
 
   @Override

@@ -6,6 +6,7 @@ package dev.paddock.internal.claim;
 
 import dev.paddock.Cache;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -68,8 +69,13 @@ public interface Coordinator {
    */
   void reservePermits();
 
-  /** Gives the overload warning the text that sets a load limit, in place of a builder call. */
-  void recommendLimitAs(Supplier<String> setting);
+  /**
+   * Adapts the rule for an overloaded source to the application.
+   *
+   * @param exceptions further types that mean an overload
+   * @param setting the text with which the warning recommends a load limit
+   */
+  void configureOverload(List<Class<? extends Throwable>> exceptions, Supplier<String> setting);
 
   /**
    * Releases the fill leases of running loads, because the store is about to become unreachable.

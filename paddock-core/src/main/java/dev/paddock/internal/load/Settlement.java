@@ -188,7 +188,7 @@ final class Settlement<K, V> {
     FlightMode mode = parts.mode();
     // The backoff of a refresh is local, because one in the store would outlast the value.
     Duration coolDown =
-        mode == FlightMode.REFRESH || (sponsor.isDescribed() && Ending.isRefusal(failure))
+        mode == FlightMode.REFRESH || (sponsor.isDescribed() && Failures.isRefusal(failure))
             ? Duration.ZERO
             : Objects.requireNonNullElse(load.run().ownCoolDown(), table.cache.config().coolDown());
     Duration retryAfter = lease.isPresent() || load.store.isOutage() ? coolDown : Duration.ZERO;

@@ -58,6 +58,7 @@ public final class WaitPolicy {
   public final RecentEndings recent;
 
   private volatile boolean seenConnection;
+  private volatile List<Class<? extends Throwable>> overloadExceptions = List.of();
   private volatile Supplier<String> limitSetting =
       () -> ".loadLimit(\"source\", " + Coordinator.OVERLOAD_PERMITS + ")";
 
@@ -186,21 +187,27 @@ public final class WaitPolicy {
 
   /** Notes how a load of this process has failed, and returns that. */
   Ending failed(Call<?, ?> call, Throwable failure, long loadNanos) {
-    Ending ending = call.claimant().arguments() == null ? Ending.FAILED : Ending.of(failure);
+    Ending ending =
+        call.claimant().arguments() != null && Failures.isOverload(failure, overloadExceptions)
+            ? Ending.OVERLOADED
+            : Ending.FAILED;
     if (ending == Ending.OVERLOADED
         && recent.onTimeout(call.storeKey, call.claimant(), failure, loadNanos)) {
       report(
           call,
           new CacheEvent.SourceOverloaded(cache.config().name(), call.storeKey.toString()),
           ending,
-          "loads of a key keep timing out or failing to connect in %s. Until one ends otherwise,"
+          "loads of a key keep timing out or finding their source unavailable in %s."
+              + " Until one ends otherwise,"
               + " the source gets one load of that key at a time, and its waiters fail with it."
               + limitAdvice());
     }
     return ending;
   }
 
-  public void recommendLimitAs(Supplier<String> setting) {
+  public void configureOverload(
+      List<Class<? extends Throwable>> exceptions, Supplier<String> setting) {
+    overloadExceptions = List.copyOf(exceptions);
     limitSetting = setting;
   }
 

@@ -478,6 +478,12 @@ public final class PaddockProperties {
     /** How long after a failed load no process retries the key: 0 to 1 day, 0 by default. */
     private @Nullable Duration coolDown;
 
+    /**
+     * Further exception classes that mean an overloaded source, with their subclasses: none by
+     * default.
+     */
+    private @Nullable List<Class<? extends Throwable>> overloadExceptions;
+
     /** Time after an eviction in which loads are not stored: 0 to 1 day, 0 by default. */
     private @Nullable Duration holdOff;
 
@@ -807,6 +813,20 @@ public final class PaddockProperties {
     /** Sets {@code cool-down}. */
     public void setCoolDown(@Nullable Duration coolDown) {
       this.coolDown = coolDown;
+    }
+
+    /**
+     * {@code overload-exceptions}: Further exception classes that mean an overloaded source, with
+     * their subclasses: none by default.
+     */
+    public @Nullable List<Class<? extends Throwable>> getOverloadExceptions() {
+      return overloadExceptions;
+    }
+
+    /** Sets {@code overload-exceptions}. */
+    public void setOverloadExceptions(
+        @Nullable List<Class<? extends Throwable>> overloadExceptions) {
+      this.overloadExceptions = overloadExceptions;
     }
 
     /**

@@ -108,7 +108,7 @@ final class TrafficMutations {
         of(
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
-            ENGINE + "load/Ending.java",
+            ENGINE + "load/Failures.java",
             " && !isRefusal(failure)",
             ""),
         of(

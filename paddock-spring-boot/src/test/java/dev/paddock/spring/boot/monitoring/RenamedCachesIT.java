@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -180,7 +181,7 @@ final class RenamedCachesIT {
   void overloadOfOneTenant_leadsToALimitForAll() {
     start(Kind.ADOPTED);
 
-    String warning = app.overload();
+    String warning = app.overload(new TimeoutException());
     String advice = (String) ((Map<?, ?>) shown("books", "report", "advice")).get("property");
 
     assertThat(warning).endsWith(advice);

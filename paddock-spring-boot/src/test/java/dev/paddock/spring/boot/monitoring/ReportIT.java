@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -174,7 +175,7 @@ final class ReportIT {
     String limit =
         "paddock.caches.books.load-limit=loads-books\npaddock.load-limits.loads-books.permits=4";
 
-    assertThat(app.overload()).endsWith("\n" + limit);
+    assertThat(app.overload(new TimeoutException())).endsWith("\n" + limit);
     assertThat(books(app, "report").get("advice")).asString().contains(limit);
   }
 

@@ -83,6 +83,7 @@ final class CloudRefreshIT {
         "paddock.caches.lists.max-wait=soon",
         "paddock.caches.other=off",
         "paddock.load-limits.db.permits=four",
+        "paddock.caches.lists.overload-exceptions=shop.Missing",
         "paddock.protect-all=maybe"
       })
   void typo_warns_andTheRestApplies(String typo, CapturedOutput log) {

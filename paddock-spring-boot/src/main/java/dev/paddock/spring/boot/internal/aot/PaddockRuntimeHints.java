@@ -34,6 +34,7 @@ import org.springframework.data.redis.cache.BatchStrategies;
 import org.springframework.data.redis.cache.RedisCache;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -72,6 +73,11 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     }
     registerProbes(hints, loader);
     registerSessions(hints, loader);
+    // The engine calls their getters to recognize an overload.
+    for (String name :
+        List.of("java.sql.SQLException", TransactionSystemException.class.getName())) {
+      hints.reflection().registerTypeIfPresent(loader, name, MemberCategory.INVOKE_PUBLIC_METHODS);
+    }
   }
 
   /** How the outbox learns the age of a JPA session. */

@@ -38,6 +38,7 @@ public final class AdoptedOptions {
           "renewal",
           "max-load-time",
           "cool-down",
+          "overload-exceptions",
           "load-limit",
           "max-queued-loads",
           "max-queued-invalidations",

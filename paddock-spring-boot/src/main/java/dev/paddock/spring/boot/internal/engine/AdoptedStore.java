@@ -188,7 +188,8 @@ public final class AdoptedStore {
           new AdoptedCache(name, RawValues.build(builder, options.confirmLoads()), options);
       cache
           .coordinator()
-          .recommendLimitAs(
+          .configureOverload(
+              CacheOptions.overloadExceptions(name, properties),
               () -> LoadLimits.settingForOverload(protection.renames().reportedName(name)));
       if (hasPool) {
         cache.coordinator().reservePermits();

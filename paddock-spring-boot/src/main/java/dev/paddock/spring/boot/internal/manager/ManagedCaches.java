@@ -143,7 +143,10 @@ public final class ManagedCaches implements CacheManager, NativeCaching {
     } catch (IllegalStateException e) {
       throw new InvalidPropertyException(CacheOptions.property(name, "*"), e);
     }
-    Coordinator.of(cache).recommendLimitAs(() -> LoadLimits.settingForOverload(name));
+    Coordinator.of(cache)
+        .configureOverload(
+            CacheOptions.overloadExceptions(name, properties),
+            () -> LoadLimits.settingForOverload(name));
     if (hasPool) {
       Coordinator.of(cache).reservePermits();
     }

@@ -287,6 +287,11 @@ public final class CacheOptions {
     }
   }
 
+  public static List<Class<? extends Throwable>> overloadExceptions(
+      String cache, PaddockProperties properties) {
+    return get(cache, properties, CacheSettings::getOverloadExceptions).orElse(List.of());
+  }
+
   private static String otherwise(CacheConfiguration<?, ?> configuration) {
     if (configuration.otherwise() instanceof Otherwise.UseFallback) {
       return "fallback";

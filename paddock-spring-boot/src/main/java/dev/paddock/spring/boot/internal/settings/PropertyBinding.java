@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -60,7 +61,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
   private static final Pattern NO_PROPERTY =
       Pattern.compile(
           "PADDOCK_(REDIS_(URI|PASSWORD|SERVER)|SERVERS|ETCD|POSTGRES|MYSQL|PGBOUNCER|GRADLE"
-              + "|CHROMIUM|JDK25)|.*_(SERVICE_HOST|PORT(_.*)?)");
+              + "|CHROMIUM|PROMTOOL|JDK25)|.*_(SERVICE_HOST|PORT(_.*)?)");
 
   private static final Map<String, Double> BETAS =
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
@@ -176,6 +177,17 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         String warning = missingUnit(shown, text(context), result.getClass());
         if (warning != null) {
           warnings.add(warning);
+        }
+      }
+      // Spring loads the classes, but does not check their bound.
+      if (isOurs()
+          && name.getLastElement(Form.UNIFORM).equals("overloadexceptions")
+          && result instanceof List<?> types) {
+        for (Object each : types) {
+          if (!(each instanceof Class<?> type && Throwable.class.isAssignableFrom(type))) {
+            throw new IllegalArgumentException(
+                Objects.toString(each, "an empty name") + " is not an exception class");
+          }
         }
       }
       return super.onSuccess(name, target, context, result);
