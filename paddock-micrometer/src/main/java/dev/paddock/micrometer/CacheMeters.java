@@ -9,6 +9,7 @@ import dev.paddock.CacheEvent.Degraded;
 import dev.paddock.CacheEvent.ExtraLoad;
 import dev.paddock.CacheEvent.LoadEnd;
 import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import io.micrometer.core.instrument.Counter;
@@ -237,8 +238,12 @@ final class CacheMeters {
       loadsRefused.increment();
     } else if (event instanceof CacheEvent.FillEnded fill) {
       countFill(fill);
-    } else if (event instanceof CacheEvent.NotStored) {
+    } else if (event instanceof CacheEvent.NotStored skipped) {
       notStored.increment();
+      // A full Redis refuses the lease already, so no fill is sent.
+      if (Coordinator.STORE_FULL.equals(skipped.reason())) {
+        Meters.of(fills, FillOutcome.REFUSED).increment();
+      }
     } else {
       return false;
     }

@@ -19,13 +19,21 @@ groups:
         annotations:
           summary: "More than one Redis command per second is failing for cache {{ $labels.cache }}"
 
+      - alert: PaddockSourceOverloaded
+        expr: sum by (job, cache) (increase(paddock_source_overloads_total[15m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Loads of cache {{ $labels.cache }} have kept timing out or finding their source unavailable; check the source and the load limit"
+
+      # Only a warning: an exception such as "not found" is never cached, so a few such calls can be most of the loads.
       - alert: PaddockLoadsFailing
         expr: |
           sum by (job, cache) (rate(paddock_load_seconds_count{end=~"failed|abandoned"}[5m]))
             / sum by (job, cache) (rate(paddock_load_seconds_count[5m])) > 0.1
         for: 5m
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: "More than 10% of the loads of cache {{ $labels.cache }} fail or exceed maxLoadTime"
 

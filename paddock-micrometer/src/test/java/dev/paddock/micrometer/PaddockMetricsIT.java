@@ -17,6 +17,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.search.MeterNotFoundException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +84,22 @@ final class PaddockMetricsIT {
         .atMost(Duration.ofSeconds(60))
         .ignoreException(MeterNotFoundException.class)
         .untilAsserted(assertion::run);
+  }
+
+  @Test
+  void fullRedis_refusesAFillForEachMiss() {
+    Cache<String, String> posts = posts(first);
+    var names = first.cacheAside("names", Codecs.string()).build();
+    server.console().command("CONFIG", "SET", "maxmemory", "1");
+
+    for (String key : List.of("1", "2", "3")) {
+      posts.get(key, missing -> "post");
+      names.get(key, () -> "name");
+    }
+
+    assertThat(List.of("posts", "names"))
+        .map(cache -> count(here, "paddock.fill", "cache", cache, "outcome", "refused"))
+        .containsOnly(3.0);
   }
 
   @Test

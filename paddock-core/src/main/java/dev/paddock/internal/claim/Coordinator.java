@@ -21,6 +21,9 @@ public interface Coordinator {
   /** The load limit that is recommended for an overloaded source, whose capacity is not known. */
   int OVERLOAD_PERMITS = 4;
 
+  /** The reason of a {@code NotStored} event if the store is too full to grant a lease. */
+  String STORE_FULL = "the store can't take a lease now";
+
   /** A cache that has a coordinator. All caches of the engine do. */
   interface Source {
     Coordinator coordinator();

@@ -6,6 +6,7 @@ package dev.paddock.internal.load;
 
 import dev.paddock.CacheEvent.ExtraLoad.Cause;
 import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.entry.LocalState;
 import dev.paddock.internal.load.Fallbacks.Reason;
 import dev.paddock.spi.AcquireReply;
@@ -183,7 +184,7 @@ final class Acquisition<K, V> {
         answers.serveOutageValues();
         store = StoreCondition.FULL;
         cache.local().watchWhileFull();
-        loadUnstored("the store can't take a lease now", storeTimeoutMillis());
+        loadUnstored(Coordinator.STORE_FULL, storeTimeoutMillis());
       }
       case TOO_LATE -> onStoreFailed();
     }
