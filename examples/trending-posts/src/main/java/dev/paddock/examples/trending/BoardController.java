@@ -40,6 +40,11 @@ class BoardController {
         instance, age, age > freshFor.toMillis() + board.tookMillis(), ranQuery, board);
   }
 
+  @GetMapping("/pages/{page:\\d+}")
+  Board page(@PathVariable int page) {
+    return trending.page(page);
+  }
+
   /**
    * A board, and where it came from.
    *

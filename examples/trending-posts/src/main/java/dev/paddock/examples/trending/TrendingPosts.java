@@ -25,7 +25,7 @@ public class TrendingPosts {
       WHERE :topic = 'all' OR p.topic = :topic
       GROUP BY p.id
       ORDER BY score DESC
-      LIMIT 10
+      LIMIT 10 OFFSET :skipped
       """;
 
   private static final RowMapper<Board.Entry> ENTRY = new DataClassRowMapper<>(Board.Entry.class);
@@ -46,8 +46,24 @@ public class TrendingPosts {
    */
   @Cacheable("trending")
   public Board of(String topic) {
+    return rank(topic, 0);
+  }
+
+  /**
+   * Returns a page of the board of all topics.
+   *
+   * @param page counted from 0
+   * @return its ten posts, computed now or a while ago
+   */
+  @Cacheable(cacheNames = "trending", key = "'page/' + #p0")
+  public Board page(int page) {
+    return rank("all", 10L * page);
+  }
+
+  private Board rank(String topic, long skipped) {
     Instant start = Instant.now();
-    List<Board.Entry> posts = database.sql(RANKING).param("topic", topic).query(ENTRY).list();
+    List<Board.Entry> posts =
+        database.sql(RANKING).param("topic", topic).param("skipped", skipped).query(ENTRY).list();
     long millis = Duration.between(start, Instant.now()).toMillis();
     return new Board(posts, start, instance, Thread.currentThread().getName(), millis);
   }

@@ -60,6 +60,11 @@ final class Example implements Callable<Integer> {
   private boolean rollout;
 
   @Option(
+      names = "--incident",
+      description = "overload PostgreSQL without Paddock, with it, and with its report's advice")
+  private boolean incident;
+
+  @Option(
       names = "--rate",
       defaultValue = "20",
       description = "with --compare or --rollout: requests a second (${DEFAULT-VALUE})")
@@ -98,11 +103,18 @@ final class Example implements Callable<Integer> {
     if (publish && !compare) {
       throw wrong("--publish requires --compare");
     }
-    if (rollout && compare) {
-      throw wrong("choose either --rollout or --compare");
+    if ((rollout && compare) || (incident && (rollout || compare))) {
+      throw wrong("choose one of --rollout, --compare and --incident");
     }
     List<String> names =
         IntStream.range(0, instances).mapToObj(i -> Character.toString('a' + i)).toList();
+    if (incident) {
+      try (Fleet fleet = start()) {
+        boolean helped = new Incident(fleet, names).run();
+        System.out.println("\n" + origin());
+        return helped ? 0 : 1;
+      }
+    }
     if (rollout) {
       return rollOut(names) ? 0 : 1;
     }

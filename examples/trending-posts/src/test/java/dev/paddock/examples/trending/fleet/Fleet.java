@@ -58,6 +58,7 @@ final class Fleet implements AutoCloseable {
     postgres =
         EmbeddedPostgres.builder()
             .setServerConfig("shared_preload_libraries", "pg_stat_statements")
+            .setServerConfig("max_connections", "2000")
             .setPGStartupWait(START_MAX)
             .start();
     redis = RedisServerProcess.start();
@@ -149,6 +150,11 @@ final class Fleet implements AutoCloseable {
 
   void forgetBoards() {
     redis.console().text("FLUSHALL");
+  }
+
+  int cachedBoards() {
+    return ((List<?>) Objects.requireNonNull(redis.console().command("KEYS", "trending::*")))
+        .size();
   }
 
   /** Returns the PTTL of a key, which is negative if the key is missing. */

@@ -53,13 +53,16 @@ final class Rollout {
 
   Result run(Traffic traffic) throws IOException, InterruptedException, SQLException {
     Step observed = step("observe", traffic);
-    List<String> advice =
-        reports().stream()
-            .filter(report -> report.has("advice"))
-            .map(report -> report.at("/advice/property").asString())
-            .distinct()
-            .toList();
-    return new Result(observed, advice, step("on", traffic));
+    return new Result(observed, advice(), step("on", traffic));
+  }
+
+  /** Returns what the instances' reports advise now. */
+  List<String> advice() {
+    return reports().stream()
+        .filter(report -> report.has("advice"))
+        .map(report -> report.at("/advice/property").asString())
+        .distinct()
+        .toList();
   }
 
   private Step step(String protection, Traffic traffic)

@@ -1,0 +1,51 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.examples.trending.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The steps of the incident that do not depend on the machine's speed. */
+@Tag("any-jdk")
+@Tag("full")
+final class IncidentIT {
+  private static final Duration LONG = Duration.ofMinutes(2);
+
+  @Test
+  @Timeout(600)
+  void statementTimeouts_leadToAdvice_underWhichEveryPageIsCached() throws Exception {
+    try (Fleet fleet = new Fleet(1_000)) {
+      Incident incident = new Incident(fleet, List.of("a"));
+      var stalled = incident.restart(Variant.DEPENDENCY, Duration.ofMillis(500), List.of());
+      fleet.execute("BEGIN; LOCK TABLE votes");
+      fleet.forgetBoards();
+      Visitors first = new Visitors(8, 2, stalled);
+      List<String> advice =
+          await().atMost(LONG).until(() -> Incident.advice(stalled), lines -> !lines.isEmpty());
+      first.leave();
+      fleet.execute("COMMIT");
+
+      assertThat(advice).contains("paddock.load-limits.loads-trending.permits=4");
+      assertThat(stalled.get(0).output()).contains("statement timeout").contains(advice);
+
+      var limited = incident.restart(Variant.DEPENDENCY, LONG, advice);
+      Rollout report = new Rollout(limited);
+      fleet.execute("BEGIN; LOCK TABLE votes");
+      Visitors second = new Visitors(20, 20, limited);
+      await().atMost(LONG).until(() -> report.reported("calls") > 20);
+      fleet.execute("COMMIT");
+      await().atMost(LONG).until(() -> fleet.cachedBoards() == 20);
+      second.leave();
+
+      assertThat(report.reported("peakLoads")).isBetween(1L, 4L);
+    }
+  }
+}
