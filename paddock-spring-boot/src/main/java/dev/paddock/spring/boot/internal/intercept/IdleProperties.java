@@ -170,7 +170,7 @@ final class IdleProperties {
     } else if (Verdict.COORDINATED.equals(verdict)) {
       note(
           settings,
-          notAboutLoads.or(CONFIRM::equals),
+          notAboutLoads.or(Set.of(CONFIRM, "overload-exceptions")::contains),
           "Paddock only coordinates the loads of this cache");
     } else if (Verdict.NATIVE.equals(verdict)) {
       note(
