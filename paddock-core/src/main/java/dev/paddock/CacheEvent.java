@@ -227,8 +227,9 @@ public sealed interface CacheEvent {
   }
 
   /**
-   * Loads of a key keep timing out or failing to connect. Until one ends otherwise, the source gets
-   * one load of the key at a time, and callers that wait for it get such a failure too.
+   * Loads of a key keep timing out or finding their source unavailable. Until one ends otherwise,
+   * the source gets one load of the key at a time, and callers that wait for it get such a failure
+   * too.
    *
    * @param cache the name of the cache
    * @param key the full key in the store

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.load;
 
-
 /**
  * How a load has ended without a value to store. Its release adds {@link #weight} to the tally in
  * the store, from which waiters in other processes count each kind.

@@ -30,7 +30,6 @@ public final class Failures {
           "java.net.SocketTimeoutException",
           "java.net.http.HttpTimeoutException",
           "java.sql.SQLTimeoutException",
-          "java.sql.SQLTransientConnectionException",
           "java.util.concurrent.TimeoutException",
           "org.springframework.dao.QueryTimeoutException",
           "org.springframework.jdbc.CannotGetJdbcConnectionException",
@@ -61,6 +60,7 @@ public final class Failures {
                     typeOf(cause, OVERLOADS::contains) != null
                         || SQL_TIMEOUTS.contains(
                             get(cause, SQL, "getSQLState") + "/" + get(cause, SQL, "getErrorCode"))
+                        || gotNoConnection(cause)
                         || hasLostItsConnection(cause)
                         || added.stream().anyMatch(type -> type.isInstance(cause)))
         && !isRefusal(failure);
@@ -75,7 +75,20 @@ public final class Failures {
     return cause != null
         && typeOf(failure, "org.hibernate.TransactionException"::equals) != null
         && typeOf(cause, SQL::equals) != null
-        && !(get(cause, SQL, "getSQLState") instanceof String state && !state.startsWith("08"));
+        && isAboutTheConnection(cause);
+  }
+
+  /**
+   * A pool's timeout has this type, with the cause and state of its last failure to connect, if
+   * any. MariaDB's driver also uses it for a statement's error, such as a procedure's SIGNAL.
+   */
+  private static boolean gotNoConnection(Throwable failure) {
+    return typeOf(failure, "java.sql.SQLTransientConnectionException"::equals) != null
+        && (failure.getCause() != null || isAboutTheConnection(failure));
+  }
+
+  private static boolean isAboutTheConnection(Throwable sqlFailure) {
+    return !(get(sqlFailure, SQL, "getSQLState") instanceof String state) || state.startsWith("08");
   }
 
   /** Whether a failure says something about who asked, so that no other caller may get it. */

@@ -158,6 +158,9 @@ final class DatabaseOverloadIT {
           access,
           "a commit that violates a constraint",
           () -> access.inTransaction(-1, () -> jdbc.execute(duplicate)));
+    } else {
+      expect(
+          false, access, "a procedure's own error", () -> jdbc.execute("SIGNAL SQLSTATE '45000'"));
     }
     expect(true, access, "a transaction timeout", () -> access.inTransaction(1, query));
     expect(true, access, "a deadline that has passed", () -> access.inTransaction(0, query));
@@ -176,6 +179,20 @@ final class DatabaseOverloadIT {
         .assertThat(catchThrowable(call::run))
         .as("%s: %s", access.name, what)
         .matches(failure -> failure != null && Failures.isOverload(failure, List.of()) == overload);
+  }
+
+  @Test
+  void exhaustedPool_isAnOverload() throws Exception {
+    try (HikariDataSource pool = new HikariDataSource()) {
+      pool.setJdbcUrl("jdbc:h2:mem:");
+      pool.setMaximumPoolSize(1);
+      pool.setConnectionTimeout(250);
+      Connection only = pool.getConnection();
+
+      assertThat(catchThrowable(pool::getConnection))
+          .matches(failure -> Failures.isOverload(failure, List.of()));
+      only.close();
+    }
   }
 
   @Test

@@ -14,6 +14,7 @@ import feign.Request;
 import feign.RequestLine;
 import feign.Retryer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -99,7 +100,7 @@ final class HttpOverloadIT {
 
   @BeforeAll
   static void start() throws IOException {
-    server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/silent", exchange -> {});
     server.createContext(
         "/",
