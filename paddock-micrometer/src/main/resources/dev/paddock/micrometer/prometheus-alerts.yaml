@@ -11,13 +11,18 @@ groups:
         annotations:
           summary: "Redis is not responding to {{ $labels.instance }}: its circuit breaker is open and it loads keys independently"
 
+      # A read-only replica still serves hits, so a cache with few misses has few failures.
       - alert: PaddockStoreFailing
-        expr: sum by (job, cache) (rate(paddock_store_failed_total[5m])) > 1
+        expr: |
+          sum by (job, cache) (rate(paddock_store_failed_total[5m])) > 1
+          or
+          sum by (job, cache) (rate(paddock_store_failed_total[5m]))
+            > 0.5 * sum by (job, cache) (rate(paddock_read_total{result="miss"}[5m]))
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "More than one Redis command per second is failing for cache {{ $labels.cache }}"
+          summary: "Redis commands of cache {{ $labels.cache }} are failing more than once per second, or for most misses"
 
       - alert: PaddockSourceOverloaded
         expr: sum by (job, cache) (increase(paddock_source_overloads_total[15m])) > 0
@@ -45,8 +50,20 @@ groups:
         annotations:
           summary: "Callers of cache {{ $labels.cache }} are timing out while waiting for a load"
 
+      # The shares are of all calls, so that a few "not found" exceptions and their cool-downs are not critical.
+      # The second part covers a source that stays down: an overload is counted only when it starts.
       - alert: PaddockCallersFailing
-        expr: sum by (job, cache) (rate(paddock_degraded_total{how="failed"}[5m])) > 0.1
+        expr: |
+          (
+            sum by (job, cache) (rate(paddock_degraded_total{how="failed"}[5m])) > 0.1
+            unless
+            sum by (job, cache) (rate(paddock_degraded_total{how="failed"}[5m]))
+              < 0.05 * sum by (job, cache) (rate(paddock_read_total[5m]))
+          ) or (
+            sum by (job, cache) (rate(paddock_load_seconds_count{end="failed"}[5m]))
+              + sum by (job, cache) (rate(paddock_wait_seconds_count{end="failed"}[5m]))
+              > 0.1 + 0.25 * sum by (job, cache) (rate(paddock_read_total[5m]))
+          )
         for: 5m
         labels:
           severity: critical

@@ -107,3 +107,99 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{alertname="PaddockFillsInvalidated", severity="warning"}', value: 1 }
+
+  - name: 2 % of calls throw "not found" under a cool-down
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{result="hit"}', values: 0+5870x30 }
+      - { series: 'paddock_read_total{result="miss"}', values: 0+130x30 }
+      - { series: 'paddock_load_seconds_count{end="loaded"}', values: 0+10x30 }
+      - { series: 'paddock_load_seconds_count{end="failed"}', values: 0+20x30 }
+      - { series: 'paddock_wait_seconds_count{end="failed"}', values: 0+10x30 }
+      - { series: 'paddock_degraded_total{how="failed"}', values: 0+90x30 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockLoadsFailing", severity="warning"}', value: 1 }
+
+  - name: the only call of each minute throws
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{result="hit"}', values: 0+0x30 }
+      - { series: 'paddock_read_total{result="miss"}', values: 0+1x30 }
+      - { series: 'paddock_load_seconds_count{end="loaded"}', values: 0+0x30 }
+      - { series: 'paddock_load_seconds_count{end="failed"}', values: 0+1x30 }
+      - { series: 'paddock_wait_seconds_count{end="failed"}', values: 0+0x30 }
+      - { series: 'paddock_degraded_total{how="failed"}', values: 0+0x30 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockLoadsFailing", severity="warning"}', value: 1 }
+
+  - name: the source is down, and no key is hot
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{result="hit"}', values: 0+600x30 }
+      - { series: 'paddock_read_total{result="miss"}', values: 0+600x30 }
+      - { series: 'paddock_load_seconds_count{end="loaded"}', values: 0+0x30 }
+      - { series: 'paddock_load_seconds_count{end="failed"}', values: 0+600x30 }
+      - { series: 'paddock_wait_seconds_count{end="failed"}', values: 0+0x30 }
+      - { series: 'paddock_degraded_total{how="failed"}', values: 0+0x30 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockLoadsFailing", severity="warning"}', value: 1 }
+          - { labels: '{alertname="PaddockCallersFailing", severity="critical"}', value: 1 }
+
+  - name: a lasting overload, which is counted only when it starts
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{result="hit"}', values: 0+3000x30 }
+      - { series: 'paddock_read_total{result="miss"}', values: 0+3000x30 }
+      - { series: 'paddock_load_seconds_count{end="loaded"}', values: 0+0x30 }
+      - { series: 'paddock_load_seconds_count{end="failed"}', values: 0+60x30 }
+      - { series: 'paddock_wait_seconds_count{end="failed"}', values: 0+2940x30 }
+      - { series: 'paddock_degraded_total{how="failed"}', values: 0+0x30 }
+      - { series: 'paddock_source_overloads_total', values: 0 1+0x29 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockLoadsFailing", severity="warning"}', value: 1 }
+          - { labels: '{alertname="PaddockCallersFailing", severity="critical"}', value: 1 }
+
+  - name: a hold-off is not a full Redis
+    interval: 1m
+    input_series:
+      - { series: 'paddock_not_stored_total', values: 0+60x30 }
+      - { series: 'paddock_fill_total{outcome="refused"}', values: 0+0x30 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
+
+  - name: a read-only replica, with few misses
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{result="hit"}', values: 0+6000x30 }
+      - { series: 'paddock_read_total{result="miss"}', values: 0+6x30 }
+      - { series: 'paddock_store_failed_total', values: 0+6x30 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockStoreFailing", severity="warning"}', value: 1 }
+
+  - name: a single command fails
+    interval: 1m
+    input_series:
+      - { series: 'paddock_read_total{result="miss"}', values: 0+0x30 }
+      - { series: 'paddock_store_failed_total', values: 0+0x26 1+0x3 }
+      - { series: 'paddock_lease_store_failed_total', values: 0+0x26 1+0x3 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
