@@ -6,7 +6,6 @@ package dev.paddock.internal.load;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +20,8 @@ public final class Failures {
   private static final String FAILED_ROLLBACK =
       "org.springframework.transaction.TransactionSystemException";
 
-  private static final Set<String> OVERLOADS =
-      Set.of(
+  private static final List<String> OVERLOADS =
+      List.of(
           "feign.FeignException$GatewayTimeout",
           "feign.FeignException$ServiceUnavailable",
           "io.netty.handler.timeout.TimeoutException",
@@ -40,8 +39,8 @@ public final class Failures {
           "org.springframework.web.reactive.function.client.WebClientResponseException$ServiceUnavailable");
 
   /** SQL states with vendor codes, since a code alone means something else to another vendor. */
-  private static final Set<String> SQL_TIMEOUTS =
-      Set.of(
+  private static final List<String> SQL_TIMEOUTS =
+      List.of(
           "57014/0", // PostgreSQL's statement_timeout
           "HY000/3024", // MySQL's max_execution_time
           "70100/1969"); // MariaDB's max_statement_time
