@@ -40,12 +40,16 @@ final class IncidentIT {
       Rollout report = new Rollout(limited);
       fleet.execute("BEGIN; LOCK TABLE votes");
       Visitors second = new Visitors(20, 20, limited);
-      await().atMost(LONG).until(() -> report.reported("calls") > 20);
+      await()
+          .atMost(LONG)
+          .until(() -> report.reported("calls") > 20 && report.reported("peakLoads") >= 3);
+      // Read before any load ends, because its permit can be reused before its end is reported.
+      assertThat(report.reported("peakLoads"))
+          .as("four permits, of which one is reserved")
+          .isEqualTo(3);
       fleet.execute("COMMIT");
       await().atMost(LONG).until(() -> fleet.cachedBoards() == 20);
       second.leave();
-
-      assertThat(report.reported("peakLoads")).isBetween(1L, 4L);
     }
   }
 }
