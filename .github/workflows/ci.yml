@@ -24,26 +24,26 @@ jobs:
     env:
       LANG: C.UTF-8
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The compatibility check builds the last release from history.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Maven uses the account's home directory, which in a container job is not $HOME.
       - id: account
         run: echo "home=$(getent passwd "$(id -u)" | cut -d':' -f6)" >> "$GITHUB_OUTPUT"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             ${{ steps.account.outputs.home }}/.m2/repository
             ~/.cache/paddock-*
           key: build-${{ hashFiles('**/pom.xml', '.ci/common.sh') }}
           restore-keys: build-
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         id: jdk25
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 17
@@ -53,7 +53,7 @@ jobs:
       - if: inputs.coverage
         run: build/coverage.sh
       - if: failure() || inputs.coverage
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports
           path: |
