@@ -89,7 +89,7 @@
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <lettuce.version>6.6.0.RELEASE</lettuce.version>
+    <lettuce.version>6.8.2.RELEASE</lettuce.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.38</logback.version>
     <luaj.version>3.0.1</luaj.version>
@@ -103,7 +103,7 @@
     <!-- The oldest that is supported: paddock-spring-boot-compat runs the tests on it. -->
     <spring-boot-oldest.version>3.5.7</spring-boot-oldest.version>
     <xchart.version>4.0.3</xchart.version>
-    <zookeeper.version>3.9.3</zookeeper.version>
+    <zookeeper.version>3.9.6</zookeeper.version>
 
     <!-- Extra arguments of the test JVMs; a profile or a module adds to them. -->
     <test.jvm.args/>

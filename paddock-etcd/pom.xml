@@ -12,8 +12,8 @@
   <description>Leases on etcd, through jetcd.</description>
 
   <properties>
-    <!-- What Vert.x, which jetcd brings, is built with. -->
-    <netty.version>4.2.15.Final</netty.version>
+    <!-- Vert.x, which jetcd brings, needs 4.2. -->
+    <netty.version>4.2.21.Final</netty.version>
   </properties>
 
   <dependencies>
