@@ -797,7 +797,19 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Published POMs have no parent and no unresolved properties. -->
+        </plugins>
+      </build>
+    </profile>
+    <!-- POMs without a parent or properties: for every release, and for JitPack. -->
+    <profile>
+      <id>flat-poms</id>
+      <activation>
+        <property>
+          <name>release.url</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
@@ -876,6 +888,35 @@
               </execution>
             </executions>
           </plugin>
+          <!-- The Javadoc jar is made of this folder. Maven Central requires one even of a module without classes. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>javadoc-files</id>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <skip>${maven.deploy.skip}</skip>
+                  <outputDirectory>${project.build.directory}/reports/apidocs</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>src/static-javadoc</directory>
+                    </resource>
+                    <resource>
+                      <directory>${project.build.outputDirectory}</directory>
+                      <includes>
+                        <include>META-INF/LICENSE</include>
+                      </includes>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
@@ -895,24 +936,6 @@
                   <doclint>none</doclint>
                   <quiet>true</quiet>
                   <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <!-- Maven Central requires a Javadoc jar even of a module without classes. -->
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-jar-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>static-javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-                <configuration>
-                  <classifier>javadoc</classifier>
-                  <classesDirectory>src/static-javadoc</classesDirectory>
-                  <skipIfEmpty>true</skipIfEmpty>
                 </configuration>
               </execution>
             </executions>

@@ -12,7 +12,13 @@ short_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
 version=$(project_version .)
 
 work=$(mktemp -d)
-trap 'rm -rf -- "$work"' EXIT
+servers=()
+clean_up() {
+  [ ${#servers[@]} = 0 ] || kill "${servers[@]}" 2>/dev/null || true
+  wait
+  rm -rf -- "$work"
+}
+trap clean_up EXIT
 
 fail() {
   echo "${0##*/}: $*" >&2
@@ -54,5 +60,33 @@ build_if_stale() {
       maven -pl "$(IFS=,; echo "$*")" -am "${jars_only[@]}" -Dmaven.jar.forceCreation package
       return
     fi
+  done
+}
+
+# serve NAME PATTERN COMMAND...: starts a server and waits until it logs the pattern.
+serve() {
+  local log=$work/$1.log deadline=$((SECONDS + 120))
+  "${@:3}" >"$log" 2>&1 &
+  servers+=($!)
+  until grep -qs -- "$2" "$log"; do
+    if ! kill -0 $! 2>/dev/null || [ $SECONDS -gt $deadline ]; then
+      fail "$1 did not start: $(<"$log")"
+    fi
+    sleep 0.2
+  done
+}
+
+# Makes a local repository that shares the user's downloads, but none of their Paddock jars.
+link_local_repository() {
+  local shared entry
+  maven -N org.apache.maven.plugins:maven-help-plugin:3.5.2:evaluate \
+    -Dexpression=settings.localRepository -Doutput="$work/shared"
+  shared=$(<"$work/shared")
+  mkdir -p "$work/repository/dev"
+  for entry in "$shared"/* "$shared"/dev/*; do
+    case ${entry#"$shared"/} in
+      dev | dev/paddock) ;;
+      *) ln -s -- "$entry" "$work/repository/${entry#"$shared"/}" ;;
+    esac
   done
 }

@@ -5,9 +5,11 @@
 # Usage: build/jitpack.sh [MAVEN_OPTION...]
 #
 # Installs the published modules for JitPack. It uses the wrapper, so that the build does not
-# depend on JitPack's version of Maven.
+# depend on JitPack's version of Maven. The POMs are flattened, because JitPack does not change the
+# group in <dependencyManagement>: the modules' dependencies on each other would have no version.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
 source build/project.sh
 
-./mvnw -B -ntp -pl "paddock-bom,$(published_modules . | paste -sd, -)" -am -Papi-docs "${jars_only[@]}" "$@" install
+./mvnw -B -ntp -pl "paddock-bom,$(published_modules . | paste -sd, -)" -am -Papi-docs,flat-poms \
+  "${jars_only[@]}" "$@" install

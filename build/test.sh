@@ -11,8 +11,8 @@ home=$PWD
 # shellcheck source=build/test-summary.sh
 . build/test-summary.sh
 
-# The build compiles against the oldest supported version.
-newest_lettuce=7.7.0.RELEASE
+# The oldest and the newest supported version. The build's own lies between them.
+other_lettuces=(6.6.0.RELEASE 7.9.0.RELEASE)
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
 # Their POMs set ci.groups accordingly.
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
@@ -148,6 +148,12 @@ check_boot_versions() {
   logged .ci/consumer --all-versions
 }
 
+check_jitpack() {
+  [ "${module:-paddock-spring-boot-adopt}" = paddock-spring-boot-adopt ] || return 0
+  start_step "The JitPack build"
+  in_copy logged .ci/jitpack
+}
+
 run_quick() {
   local options=("${unchecked[@]}")
   record_tier ci "faults, several JVMs, installed programs or slow tests"
@@ -172,12 +178,16 @@ run_ci() {
 }
 
 run_full() {
+  local lettuce
   verify "Every test" "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions
   check_lab_page
   check_boot_versions
+  check_jitpack
   if [ "${module:-paddock-redis-lettuce}" = paddock-redis-lettuce ]; then
-    module=paddock-redis-lettuce in_copy verify "Lettuce $newest_lettuce" \
-      -Dlettuce.version="$newest_lettuce" -Dchecks=off -DexcludedGroups=full
+    for lettuce in "${other_lettuces[@]}"; do
+      module=paddock-redis-lettuce in_copy verify "Lettuce $lettuce" \
+        -Dlettuce.version="$lettuce" -Dchecks=off -DexcludedGroups=full
+    done
   fi
   if find_jdk25; then
     JAVA_HOME=$jdk25 in_copy verify "Build, Javadoc and tests on JDK 25" -Papi-docs -DexcludedGroups=any-jdk

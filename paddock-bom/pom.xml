@@ -31,80 +31,81 @@
     <url>${release.scm}</url>
   </scm>
 
+  <!-- JitPack renames the project, but not what is written here. -->
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-redis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-redis-lettuce</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-redis-jedis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-jackson</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-jackson2</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-jdbc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-zookeeper</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-micrometer</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-spring-boot</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-spring-boot-adopt</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-spring-boot-manager</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <groupId>dev.paddock</groupId>
+        <groupId>${project.groupId}</groupId>
         <artifactId>paddock-testkit</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -28,7 +28,8 @@ final class BomTest {
   @Test
   void bom_imported_setsNoVersionOfAnotherLibrary() throws Exception {
     assertThat(ask(BOM, "count(/project/parent)")).isEqualTo("0");
-    assertThat(ask(BOM, "count(//dependency[groupId != 'dev.paddock'])")).isEqualTo("0");
+    assertThat(ask(BOM, "/project/groupId")).isEqualTo("dev.paddock");
+    assertThat(ask(BOM, "count(//dependency[groupId != '${project.groupId}'])")).isEqualTo("0");
   }
 
   @Test
