@@ -52,7 +52,7 @@ final class LeaseHistory {
   void onExtended(long token) {
     for (Held mine : held) {
       if (mine.lease.fencingToken() == token) {
-        mine.noteValidity();
+        mine.noteExtension();
       }
     }
   }
@@ -221,15 +221,23 @@ final class LeaseHistory {
       this.grantedFrozen = beganFrozen;
       // The process may have been stopped on the way to its caller.
       this.validNanos = lease.isValid() ? world.clockwork.now() : 0;
-      noteValidity();
+      this.validUntilClock = endOfValidity();
     }
 
     boolean isAlive() {
       return !released && lease.isValid();
     }
 
-    void noteValidity() {
-      validUntilClock = process.machine.nanoTime() + lease.remaining().toNanos();
+    /** An extension never shortens a lease. A jump of the wall clock does, without warning. */
+    void noteExtension() {
+      long until = endOfValidity();
+      if (until - validUntilClock > 0) {
+        validUntilClock = until;
+      }
+    }
+
+    private long endOfValidity() {
+      return process.machine.nanoTime() + lease.remaining().toNanos();
     }
 
     void onLost() {

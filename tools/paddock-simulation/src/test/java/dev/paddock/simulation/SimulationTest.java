@@ -76,6 +76,7 @@ final class SimulationTest {
   @CsvSource({
     "OUTBOX, 995577111550, 32c7c56a, a clear whose generation times out protects its own process",
     "OUTBOX, 390407368843, d4efeaa2, a process that waits for the database is not closed",
+    "LEASE, 1000641, d517defb, the wall clock jumps forward during an extension",
     "LIMIT, 708627781237, fe4a81b3, a subscription that failed during a partition is retried",
     "LIMIT, 606394916438, 2dcc73a5, a permit is reserved while others are held idle",
     "CLAIMS, 988702615043, eef4edd5, the replay of a put whose revocation fails is retried",
