@@ -115,7 +115,9 @@ final class OverloadIT extends ClientSuite {
     FillStore store = client.store(endpoint.uri()).open(clock, new StoreOptions(LIMIT, LIMIT));
     closing(store::close);
     assertThat(store.read(StoreKey.of(bytes("last")))).succeedsWithin(LIMIT);
-    endpoint.commands = words -> words.get(0).endsWith("GET") ? List.of() : words;
+    // Jedis opens more connections for these reads, and an answer to their handshake is progress.
+    endpoint.commands = words -> List.of();
+    closing(endpoint); // Before the store, which would wait for those handshakes.
     List<StoreKey> keys =
         IntStream.range(0, count).mapToObj(i -> StoreKey.of(bytes("k" + i))).toList();
 
