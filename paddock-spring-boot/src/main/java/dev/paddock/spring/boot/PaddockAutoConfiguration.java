@@ -294,7 +294,7 @@ public final class PaddockAutoConfiguration {
     } catch (LinkageError e) {
       throw new IllegalStateException(
           "The lock store's client library is missing or too old. A Redis URI in"
-              + " paddock.leases.uri needs Lettuce 6.5 or later; without that property, locks"
+              + " paddock.leases.uri needs Lettuce 6.6 or later; without that property, locks"
               + " use the application's connection factory.",
           e);
     }
