@@ -59,11 +59,12 @@ local confirms = decimal(number(sub(record.text, CONFIRMS.first, CONFIRMS.last))
 local carried = doubt_of(record) == '-' and confirms
   or doubt_of(record) == 'D' and confirms + 0 == MAX_CONFIRMS and decimal(MAX_CONFIRMS + 1, 1) or '0'
 
--- Ends the epoch. What replaces the record, if anything, expires before the value that it names.
-local function end_epoch(replacement)
+-- Ends the epoch. What replaces the record, if anything, expires before the value: the one that the
+-- record names, unless the time that is left is given.
+local function end_epoch(replacement, left)
   -- First, for it is never refused under OOM, and then what follows is not either.
   write('DEL', L)
-  local left = replaced_expiry(record) - now
+  left = left or replaced_expiry(record) - now
   if replacement ~= '' and left > 0 and longest > 0 then
     write('SET', L, replacement, 'PX', plain(left < longest and left or longest))
   end
@@ -87,9 +88,15 @@ local function free(status)
   return answer(status)
 end
 
-local function refuse(receipt)
-  end_epoch(receipt)
+local function refuse(receipt, left)
+  end_epoch(receipt, left)
   return answer('INVALIDATED')
+end
+
+-- Another client's write stays. So does the key's receipt, as it would have between two loads.
+local function keep_value()
+  local left = read('PTTL', V)
+  return refuse(doubt_of(record) ~= '' and confirms or '', left < 0 and longest or left - 100)
 end
 
 if epoch == NO_EPOCH or record.epoch ~= epoch or (exclusive(record) and not mine) then
@@ -107,14 +114,14 @@ elseif found then
   local filled_by = adopted_seq(record, redis.sha1hex(found))
   if not filled_by then
     -- Written in mid-load by a client that does not know of L. It ends the epoch, as PUT does.
-    return refuse('')
+    return keep_value()
   end
   local expiry = replaced_expiry(record)
   local moved = filled_by == 0 and expiry > 0 and now + read('PTTL', V) - expiry or 0
   -- TIME and PTTL do not read the clock at the same moment. An unconfirmed value has to go even if
   -- hits have extended its life.
   if (moved > 250 or moved < -250) and doubt_of(record) ~= 'U' then
-    return refuse('')
+    return keep_value()
   end
   if filled_by > seq then
     return free('SUPERSEDED')

@@ -234,6 +234,22 @@ final class UnseenDeleteTest {
     assertThat(b.value(b.claim("k"))).isEqualTo("put");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void putDuringALoad_keepsTheKeyCovered(boolean confirming) {
+    Grant load = loadAfterDelete();
+    if (confirming) {
+      fill(load, "old");
+      load = b.grant("k");
+    }
+    fleet.redis.command("SET", "k", "put", "PX", TTL.toMillis());
+    assertThat(fill(load, "loaded")).isEqualTo(Fill.REFUSED);
+
+    delete();
+
+    assertThat(loadsOfAHerd()).isEqualTo(2);
+  }
+
   @Test
   void confirmingLoadThatFails_isRetriedByAWaiter() {
     fill(loadAfterDelete(), "old");

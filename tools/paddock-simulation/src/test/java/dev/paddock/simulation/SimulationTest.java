@@ -105,6 +105,7 @@ final class SimulationTest {
     "TRAFFIC, 834393300839, 9b3019c4, a lease is granted as an evicted load ends",
     "TRAFFIC, 107946275789, e00eda35, a signal from another process ends a bypass",
     "DELETES, 77, 284d1cf9, a plain delete removes a put during a load",
+    "DELETES, 1001791, 95b93e86, plain deletes follow a put during a confirming load",
     "DELETES, 654, 9b1a18ec, two loads share the seq of an unconfirmed value",
     "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
     "REDLOCK, 892218641237, 874ae0ea, one of two copies of a hold is lost",
