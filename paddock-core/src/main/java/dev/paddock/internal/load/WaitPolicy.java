@@ -199,7 +199,7 @@ public final class WaitPolicy {
           ending,
           "loads of a key keep timing out or finding their source unavailable in %s."
               + " Until one ends otherwise,"
-              + " the source gets one load of that key at a time, and its waiters fail with it."
+              + " callers with equal arguments wait for one load of that key, and fail with it."
               + limitAdvice());
     }
     return ending;
