@@ -33,7 +33,7 @@
       <scope>provided</scope>
     </dependency>
     <!-- gRPC, Lettuce and ZooKeeper depend on Netty 4.1 and Vert.x on 4.2. They run on 4.2, but not on a mix.
-         Maven picks the nearest version of each jar, so every jar that they share is a direct dependency. -->
+         Maven picks the nearest version of each jar, so every jar that they bring is a direct dependency. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
@@ -42,6 +42,11 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec</artifactId>
+      <version>${netty.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-classes-quic</artifactId>
       <version>${netty.version}</version>
     </dependency>
     <dependency>
@@ -58,6 +63,18 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http2</artifactId>
       <version>${netty.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-http3</artifactId>
+      <version>${netty.version}</version>
+      <exclusions>
+        <!-- Native libraries that Vert.x leaves out too. -->
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-codec-native-quic</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
