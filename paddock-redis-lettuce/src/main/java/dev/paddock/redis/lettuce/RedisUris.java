@@ -129,6 +129,7 @@ final class RedisUris {
     return Secrets.of(passwords);
   }
 
+  @SuppressWarnings("deprecation") // In Lettuce 7.9; its replacement is not in 6.6.
   private static void collect(RedisURI uri, List<String> passwords) {
     RedisCredentials credentials = null;
     try {

@@ -42,6 +42,7 @@ final class Topology {
    *
    * @param refreshed runs after each reading, also one that failed, on Lettuce's thread
    */
+  @SuppressWarnings("deprecation") // In Lettuce 7.9; its replacement is not in 6.6.
   Topology(
       Environment environment, RedisClusterClient client, Secrets secrets, Runnable refreshed) {
     // An application's client may resolve host names on the thread that asks it.

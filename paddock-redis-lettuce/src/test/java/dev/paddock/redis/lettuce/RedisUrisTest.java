@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class RedisUrisTest {
+  @SuppressWarnings("deprecation") // In Lettuce 7.9; its replacement is not in 6.6.
   private static RedisCredentials credentials(RedisURI uri) {
     return requireNonNull(uri.getCredentialsProvider().resolveCredentials().block());
   }
