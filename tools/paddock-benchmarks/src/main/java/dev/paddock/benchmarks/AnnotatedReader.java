@@ -16,6 +16,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -52,6 +53,11 @@ final class AnnotatedReader implements StoringReader {
     public byte @Nullable [] findAbsent(String key, Source source) {
       source.load();
       return null;
+    }
+
+    @CachePut(cacheNames = CACHE, key = "#p0")
+    public byte[] put(String key, byte[] value) {
+      return value;
     }
 
     @CacheEvict(cacheNames = CACHE, key = "#p0")
@@ -136,6 +142,10 @@ final class AnnotatedReader implements StoringReader {
       minimal.release();
     }
     return absent;
+  }
+
+  void put(String key, byte[] value) {
+    service.put(key, value);
   }
 
   void evict(String key) {

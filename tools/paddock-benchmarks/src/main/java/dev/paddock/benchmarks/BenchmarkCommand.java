@@ -68,7 +68,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
 
   @Option(
       names = "--quick",
-      description = "fewer and shorter samples: about 14 minutes instead of about 50")
+      description = "fewer and shorter samples: about 17 minutes instead of about 55")
   private boolean quick;
 
   @Option(

@@ -99,10 +99,28 @@ enum Figure {
   },
   SPRING_COST(
       "spring-cost",
-      "CPU and allocation per call, evictions, and misses against a minimal writer") {
+      "CPU and allocation per call, puts, evictions, misses against a minimal writer") {
     @Override
     List<Line> measure(Bench bench) throws IOException, InterruptedException {
       return bench.springCalls(this);
+    }
+  },
+  SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU") {
+    @Override
+    List<Line> measure(Bench bench) throws IOException, InterruptedException {
+      return SpringMix.measure(bench);
+    }
+  },
+  SPRING_CLEAR("spring-clear", "latency and stale reads of a cache that is cleared often") {
+    @Override
+    List<Line> measure(Bench bench) throws InterruptedException {
+      return SpringClears.measure(bench);
+    }
+  },
+  SPRING_DELETE("spring-delete", "old values that stay after deletes by another client") {
+    @Override
+    List<Line> measure(Bench bench) throws InterruptedException {
+      return SpringDeletes.measure(bench);
     }
   },
   SPRING_OBSERVE(

@@ -20,10 +20,17 @@ record KeyResult(Row row, String description) {
   /** Adopted Spring caches come first. */
   static final List<KeyResult> ALL =
       List.of(
+          new KeyResult(
+              Rows.traffic(Mix.HOT_WRITES).rate(), "Spring mix: 10 connections, hot keys written"),
+          new KeyResult(
+              Rows.traffic(Mix.EVEN_WRITES).rate(),
+              "Spring mix: 10 connections, writes spread evenly"),
+          new KeyResult(Rows.traffic(Mix.CPU_BOUND).rate(), "Spring mix: limited by CPU"),
           new KeyResult(Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
           new KeyResult(Rows.SPRING_16, "Spring: hits, 16 threads"),
           new KeyResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
           new KeyResult(Rows.MISS_VS_MINIMAL, "Spring: misses, against the minimal writer"),
+          new KeyResult(Rows.PUT, "Spring: puts, 16 threads"),
           new KeyResult(Rows.recoveryTime(SCALE), "Spring: time to recover from an overload"),
           new KeyResult(Rows.STUCK_KEYS, "Spring: keys left uncached after an overload"),
           new KeyResult(

@@ -22,7 +22,12 @@ final class MarkdownTables {
   private MarkdownTables() {}
 
   static String performance(Results results) {
-    return keyResults(results.run().lines()) + "\n" + summary(results);
+    List<Line> lines = results.run().lines();
+    return keyResults(lines)
+        + values(lines, Figure.SPRING_CLEAR, "Spring, with frequent clears")
+        + values(lines, Figure.SPRING_DELETE, "Spring, after deletes by another client")
+        + "\n"
+        + summary(results);
   }
 
   /** Lays out the results labeled "metric: library", with a column for each library. */
@@ -96,6 +101,17 @@ final class MarkdownTables {
       result.in(lines).ifPresent(line -> table.append(row(name, line)));
     }
     return table.toString();
+  }
+
+  /** A table of all values of one benchmark, which has no targets; empty if it has not run. */
+  private static String values(List<Line> lines, Figure figure, String title) {
+    String rows =
+        lines.stream()
+            .filter(line -> line.figure().equals(figure.title()))
+            .map(line -> row(List.of(line.label(), Table.paddock(line), Table.baseline(line))))
+            .collect(Collectors.joining());
+    List<String> columns = List.of(title + " (`" + figure.title() + "`)", "Paddock", "Baseline");
+    return rows.isEmpty() ? "" : "\n" + header(columns) + rows;
   }
 
   private static String library(Line line) {

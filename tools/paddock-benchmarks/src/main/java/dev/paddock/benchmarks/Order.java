@@ -16,7 +16,8 @@ import java.util.List;
   @JsonSubTypes.Type(Order.Burst.class),
   @JsonSubTypes.Type(Order.Fills.class),
   @JsonSubTypes.Type(Order.Absences.class),
-  @JsonSubTypes.Type(Order.Evictions.class),
+  @JsonSubTypes.Type(Order.Writes.class),
+  @JsonSubTypes.Type(Order.MixedCalls.class),
   @JsonSubTypes.Type(Order.Clear.class),
   @JsonSubTypes.Type(Order.Usage.class),
   @JsonSubTypes.Type(Order.Herd.class),
@@ -60,8 +61,11 @@ sealed interface Order {
   /** The same reads, through an annotated method whose null results are not cached. */
   record Absences(Fills reads) implements Order {}
 
-  /** Calls a method that evicts one key, for each key from the prefix followed by 0. */
-  record Evictions(Way way, String prefix, int count, int threads) implements Order {}
+  /** Calls a method that puts or evicts one key, for each key from the prefix followed by 0. */
+  record Writes(Way way, boolean puts, String prefix, int count, int threads) implements Order {}
+
+  /** Makes the calls that the seed draws from a mix, as fast as its threads can. */
+  record MixedCalls(Way way, Mix mix, int count, long seed) implements Order {}
 
   /** Asks what the worker's threads have used so far. */
   record Usage() implements Order {}

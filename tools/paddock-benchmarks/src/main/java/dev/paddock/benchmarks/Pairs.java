@@ -13,6 +13,12 @@ final class Pairs {
   private final List<Double> ours = new ArrayList<>();
   private final List<Double> bounds = new ArrayList<>();
 
+  static Pairs of(double our, double bound) {
+    Pairs pair = new Pairs();
+    pair.add(our, bound);
+    return pair;
+  }
+
   void add(double our, double bound) {
     ours.add(our);
     bounds.add(bound);

@@ -16,6 +16,7 @@ import java.util.List;
   @JsonSubTypes.Type(Report.BurstRead.class),
   @JsonSubTypes.Type(Report.Filled.class),
   @JsonSubTypes.Type(Report.Cleared.class),
+  @JsonSubTypes.Type(Report.Mixed.class),
   @JsonSubTypes.Type(Report.Used.class),
   @JsonSubTypes.Type(Report.Herded.class),
   @JsonSubTypes.Type(Report.Outdated.class),
@@ -45,8 +46,11 @@ sealed interface Report {
    */
   record Filled(long nanos, double medianNanos) implements Report {}
 
-  /** How long {@link Order.Clear} or {@link Order.Evictions} blocked the callers. */
+  /** How long {@link Order.Clear} or {@link Order.Writes} blocked the callers. */
   record Cleared(long nanos) implements Report {}
+
+  /** How long {@link Order.MixedCalls} took, and how many of the calls ran a load. */
+  record Mixed(long nanos, int loads) implements Report {}
 
   /** The answer to {@link Order.Usage}. */
   record Used(long cpuNanos, long allocatedBytes) implements Report {}

@@ -110,11 +110,13 @@ final class Rows {
   static final Row SLOW_MISS =
       fixed(Figure.SPRING_COST, "miss of a 10 ms method", "/s", ratioAtLeast(0.92));
   static final Row EVICTION = fixed(Figure.SPRING_COST, "eviction", "/s", null);
+  static final Row PUT = fixed(Figure.SPRING_COST, "put", "/s", ratioAtLeast(0.7));
   static final Cost HIT_COST = Cost.of("hit");
   static final Cost MISS_COST = Cost.of("miss");
   static final Cost MISS_COST_VS_MINIMAL = Cost.of("miss, vs minimal");
   static final Cost ABSENT_COST = Cost.of("absent row");
   static final Cost EVICTION_COST = Cost.of("eviction");
+  static final Cost PUT_COST = Cost.of("put");
 
   static final Row OBSERVED_HIT =
       fixed(Figure.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
@@ -185,7 +187,37 @@ final class Rows {
     }
   }
 
+  /** The rows of one mix. */
+  record Traffic(Row rate, Row loads) {}
+
+  /** The rows of one rate of clears. */
+  record Clears(Row loads, Row staleReads, Row mean, Row p99) {}
+
   private Rows() {}
+
+  static Traffic traffic(Mix mix) {
+    Target target =
+        switch (mix) {
+          case HOT_WRITES -> ratioAtLeast(1.5);
+          case EVEN_WRITES -> null;
+          case CPU_BOUND -> ratioAtLeast(0.7);
+        };
+    return new Traffic(
+        named(Figure.SPRING_MIX, mix.label(), "/s", target),
+        named(Figure.SPRING_MIX, mix.label() + ", loads", "%", null));
+  }
+
+  static Clears clears(SpringClears.Rate rate) {
+    return new Clears(
+        named(Figure.SPRING_CLEAR, rate.label() + ", loads", "", null),
+        named(Figure.SPRING_CLEAR, rate.label() + ", stale reads", "", null),
+        named(Figure.SPRING_CLEAR, rate.label() + ", mean", "ms", null),
+        named(Figure.SPRING_CLEAR, rate.label() + ", p99", "ms", null));
+  }
+
+  static Row oldKeys(SpringDeletes.Change change) {
+    return named(Figure.SPRING_DELETE, "old keys, " + change.label(), "", null);
+  }
 
   static Row burst(Scale scale) {
     return new Row(
@@ -294,6 +326,16 @@ final class Rows {
     all.addAll(
         List.of(lockCommands(scale), heapGrowth(scale), heapPerLoad(scale), springClear(scale)));
     all.add(recoveryTime(scale));
+    for (Mix mix : Mix.values()) {
+      all.addAll(List.of(traffic(mix).rate(), traffic(mix).loads()));
+    }
+    for (SpringClears.Rate rate : SpringClears.Rate.values()) {
+      Clears rows = clears(rate);
+      all.addAll(List.of(rows.loads(), rows.staleReads(), rows.mean(), rows.p99()));
+    }
+    for (SpringDeletes.Change change : SpringDeletes.Change.values()) {
+      all.add(oldKeys(change));
+    }
     Herds.sizes(scale).forEach(size -> all.add(herdScale(size)));
     all.addAll(Outages.rows(scale));
     for (LibraryMetric metric : LibraryMetric.values()) {
@@ -306,6 +348,10 @@ final class Rows {
   static boolean isBaselineOnly(Line line) {
     return Stream.of(FILLS_RECIPE, HERD_RECIPE_COMMANDS, HERD_RECIPE_P50)
         .anyMatch(row -> row.matches(line));
+  }
+
+  private static Row named(Figure figure, String id, String unit, @Nullable Target target) {
+    return new Row(figure, id, id, unit, target);
   }
 
   private static Row fixed(Figure figure, String id, String unit, @Nullable Target target) {

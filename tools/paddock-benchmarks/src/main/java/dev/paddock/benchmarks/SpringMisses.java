@@ -145,6 +145,7 @@ final class SpringMisses {
             way -> misses(way, scale.stormKeys() / 4, SLOW_LOAD_MICROS));
     Rounds hits = compare("hits", TWO_SIDES, WARM_ROUNDS, many, this::hits);
     Rounds evictions = compare("evictions", TWO_SIDES, WARM_ROUNDS, many, this::evictions);
+    Rounds puts = compare("puts", TWO_SIDES, WARM_ROUNDS, many, this::puts);
     Rounds clears = compare("clears", TWO_SIDES, 1, few, this::clear);
 
     List<Line> lines = new ArrayList<>();
@@ -155,11 +156,13 @@ final class SpringMisses {
     lines.add(Rows.ABSENT_VS_MINIMAL.of(absences.against(Way.MINIMAL_WRITER, Sample::perSecond)));
     lines.add(Rows.SLOW_MISS.of(slow.against(Way.ANNOTATED, Sample::perSecond)));
     lines.add(Rows.EVICTION.of(evictions.against(Way.ANNOTATED, Sample::perSecond)));
+    lines.add(Rows.PUT.of(puts.against(Way.ANNOTATED, Sample::perSecond)));
     lines.addAll(hits.cost(Rows.HIT_COST, Way.ANNOTATED));
     lines.addAll(misses.cost(Rows.MISS_COST, Way.ANNOTATED));
     lines.addAll(misses.cost(Rows.MISS_COST_VS_MINIMAL, Way.MINIMAL_WRITER));
     lines.addAll(absences.cost(Rows.ABSENT_COST, Way.ANNOTATED));
     lines.addAll(evictions.cost(Rows.EVICTION_COST, Way.ANNOTATED));
+    lines.addAll(puts.cost(Rows.PUT_COST, Way.ANNOTATED));
     return lines;
   }
 
@@ -224,9 +227,20 @@ final class SpringMisses {
     String prefix = "evicted-" + round++ + "-";
     int keys = scale.stormKeys();
     redis.command("EVAL", POPULATE, 0, keys, AnnotatedReader.KEY_PREFIX + prefix, Worker.value());
-    long nanos = ask(new Order.Evictions(way, prefix, keys, THREADS), Report.Cleared.class).nanos();
+    Order writes = new Order.Writes(way, false, prefix, keys, THREADS);
+    long nanos = ask(writes, Report.Cleared.class).nanos();
     long returned = System.nanoTime();
     awaitKeys(0);
+    return new Calls(keys, nanos + System.nanoTime() - returned);
+  }
+
+  /** The time lasts until Redis has the values. */
+  private Calls puts(Way way) throws InterruptedException {
+    int keys = scale.stormKeys();
+    Order writes = new Order.Writes(way, true, "put-" + round++ + "-", keys, THREADS);
+    long nanos = ask(writes, Report.Cleared.class).nanos();
+    long returned = System.nanoTime();
+    awaitFills(keys);
     return new Calls(keys, nanos + System.nanoTime() - returned);
   }
 

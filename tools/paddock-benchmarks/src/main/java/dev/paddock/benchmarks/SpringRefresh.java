@@ -11,7 +11,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -31,14 +30,10 @@ final class SpringRefresh {
 
   private final Scale scale;
   private final SplittableRandom random = new SplittableRandom(SEED);
-
-  /** The cumulative weights of the keys, where that of rank n is 1/n. */
-  private final double[] popularity = new double[ZipfFleet.KEYS];
+  private final Zipf popularity = new Zipf(ZipfFleet.KEYS);
 
   private SpringRefresh(Scale scale) {
     this.scale = scale;
-    Arrays.setAll(popularity, key -> 1.0 / (key + 1));
-    Arrays.parallelPrefix(popularity, Double::sum);
   }
 
   static List<Line> measure(Bench bench) throws IOException, InterruptedException {
@@ -94,9 +89,7 @@ final class SpringRefresh {
         due += Math.round(meanGap * random.nextExponential())) {
       NANOSECONDS.sleep(start + due - System.nanoTime());
       int instance = random.nextInt(scale.processes());
-      int found =
-          Arrays.binarySearch(popularity, random.nextDouble(popularity[popularity.length - 1]));
-      int key = found < 0 ? -found - 1 : found;
+      int key = popularity.draw(random);
       boolean secondMethod = random.nextBoolean();
       fleets.forEach(fleet -> fleet.call(instance, key, secondMethod));
     }
@@ -106,13 +99,7 @@ final class SpringRefresh {
       Rows.Refresh rows, ZipfFleet.Counts with, ZipfFleet.Counts without) {
     return List.of(
         rows.waits().ofCounts(with.hotWaits(), without.hotWaits()),
-        rows.commands().of(pair(with.commands(), without.commands())),
-        rows.loads().of(pair(with.loads(), without.loads())));
-  }
-
-  private static Pairs pair(double with, double without) {
-    Pairs pair = new Pairs();
-    pair.add(with, without);
-    return pair;
+        rows.commands().of(Pairs.of(with.commands(), without.commands())),
+        rows.loads().of(Pairs.of(with.loads(), without.loads())));
   }
 }

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Carries orders out, one after the other, on connections that stay open. */
@@ -135,8 +136,10 @@ final class Worker implements AutoCloseable {
       } else if (order instanceof Order.Absences absences) {
         Order.Fills reads = absences.reads();
         return fills(reads, ((AnnotatedReader) reader(reads.way()))::readAbsent);
-      } else if (order instanceof Order.Evictions evictions) {
-        return evictions(evictions, (AnnotatedReader) reader(evictions.way()));
+      } else if (order instanceof Order.Writes writes) {
+        return writes(writes, (AnnotatedReader) reader(writes.way()));
+      } else if (order instanceof Order.MixedCalls mixed) {
+        return mixed(mixed, (AnnotatedReader) reader(mixed.way()));
       } else if (order instanceof Order.Usage) {
         return usage.total();
       } else if (order instanceof Order.Clear clear) {
@@ -267,18 +270,35 @@ final class Worker implements AutoCloseable {
     return new Report.Filled(all, Pairs.median(nanos));
   }
 
-  private Report evictions(Order.Evictions order, AnnotatedReader reader) throws Exception {
+  private Report writes(Order.Writes order, AnnotatedReader reader) throws Exception {
+    byte[] value = value();
+    IntConsumer write =
+        order.puts()
+            ? n -> reader.put(order.prefix() + n, value)
+            : n -> reader.evict(order.prefix() + n);
+    return new Report.Cleared(time(order.count(), order.threads(), write));
+  }
+
+  private Report mixed(Order.MixedCalls order, AnnotatedReader reader) throws Exception {
+    AtomicInteger loads = new AtomicInteger();
+    List<Runnable> calls = order.mix().calls(reader, order.count(), order.seed(), loads);
+    long nanos = time(calls.size(), order.mix().threads(), n -> calls.get(n).run());
+    return new Report.Mixed(nanos, loads.get());
+  }
+
+  /** Shares numbered calls among threads, and returns how many nanoseconds they took. */
+  private long time(int count, int width, IntConsumer call) throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Void> task =
         () -> {
-          for (int n = next.getAndIncrement(); n < order.count(); n = next.getAndIncrement()) {
-            reader.evict(order.prefix() + n);
+          for (int n = next.getAndIncrement(); n < count; n = next.getAndIncrement()) {
+            call.accept(n);
           }
           return null;
         };
     long start = System.nanoTime();
-    together(Collections.nCopies(order.threads(), task));
-    return new Report.Cleared(System.nanoTime() - start);
+    together(Collections.nCopies(width, task));
+    return System.nanoTime() - start;
   }
 
   private static Report clear(AnnotatedReader reader) {

@@ -120,12 +120,7 @@ final class ZipfFleet implements AutoCloseable {
   }
 
   private void work() {
-    try {
-      MILLISECONDS.sleep(loadMillis);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new BenchmarkException("a load was interrupted", e);
-    }
+    Timeline.pause(MILLISECONDS.toNanos(loadMillis));
   }
 
   void startCounting() {

@@ -185,10 +185,12 @@ final class BenchmarkIT {
       assertThat(minimal.get("paddock").asDouble()).isEqualTo(paddock(report, "spring-miss", what));
     }
     assertThat(paddock(report, "spring-cost", "miss of a 10 ms")).isStrictlyBetween(0.0, 1_600.0);
-    assertThat(line(report, "spring-cost", "eviction").get("ratio").asDouble())
-        .isPositive()
-        .isFinite();
-    for (String call : List.of("hit", "miss", "absent row", "eviction")) {
+    for (String write : List.of("eviction", "put")) {
+      assertThat(line(report, "spring-cost", write).get("ratio").asDouble())
+          .isPositive()
+          .isFinite();
+    }
+    for (String call : List.of("hit", "miss", "absent row", "eviction", "put")) {
       assertThat(baseline(report, "spring-cost", "CPU per " + call)).as(call).isPositive();
       assertThat(baseline(report, "spring-cost", "allocation per " + call))
           .as(call)
@@ -197,6 +199,47 @@ final class BenchmarkIT {
     assertThat(line(report, "spring-miss", "allEntries, 1,000 keys").get("ratio").asDouble())
         .isPositive()
         .isFinite();
+  }
+
+  @Test
+  void springMix_findsItsKeysCached_andMeasuresEveryVariant() {
+    JsonNode report = measure(EnumSet.of(Figure.SPRING_MIX));
+
+    for (Mix mix : Mix.values()) {
+      assertThat(line(report, "spring-mix", mix.label()).get("ratio").asDouble())
+          .isPositive()
+          .isFinite();
+      // An empty cache would load for most calls.
+      JsonNode loads = line(report, "spring-mix", mix.label() + ", loads");
+      assertThat(loads.get("paddock").asDouble()).isStrictlyBetween(0.0, 30.0);
+      assertThat(loads.get("bound").asDouble()).isStrictlyBetween(0.0, 30.0);
+    }
+  }
+
+  @Test
+  void springClear_tradesLoadsForWaiting() {
+    JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Figure.SPRING_CLEAR));
+
+    for (SpringClears.Rate rate : SpringClears.Rate.values()) {
+      assertThat(paddock(report, "spring-clear", rate.label() + ", loads"))
+          .isPositive()
+          .isLessThan(baseline(report, "spring-clear", rate.label() + ", loads"));
+      // The first read waits for a whole load.
+      assertThat(paddock(report, "spring-clear", rate.label() + ", p99"))
+          .isGreaterThanOrEqualTo(800);
+    }
+  }
+
+  @Test
+  void springDelete_countsOldKeysOfBothSides() {
+    JsonNode report = measure(EnumSet.of(Figure.SPRING_DELETE));
+
+    assertThat(report.get("lines").values())
+        .hasSize(3)
+        .allSatisfy(
+            line ->
+                assertThat(List.of(line.get("paddock").asInt(), line.get("bound").asInt()))
+                    .isSubsetOf(0, 1));
   }
 
   @Tag("full")

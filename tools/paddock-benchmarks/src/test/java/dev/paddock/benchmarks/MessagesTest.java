@@ -23,7 +23,7 @@ final class MessagesTest {
             new Order.Contend(Way.PADDOCK, "wanted", 4, 1_795_000_000_000_000L, 1000, 1000, 0, 0),
             new Order.Burst(Way.PLAIN, 5, true),
             new Order.Majority(List.of("redis://127.0.0.1:1", "redis://127.0.0.1:2"), true, 300),
-            new Order.Evictions(Way.ADOPTED, "key-", 3, 2),
+            new Order.Writes(Way.ADOPTED, true, "key-", 3, 2),
             new Order.Usage(),
             new Order.Bye());
     for (Order order : orders) {

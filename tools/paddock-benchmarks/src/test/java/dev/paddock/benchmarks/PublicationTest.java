@@ -79,6 +79,23 @@ final class PublicationTest {
   }
 
   @Test
+  void clearsAndDeletes_haveTablesOfTheirOwn() throws IOException {
+    Row stale = Rows.clears(SpringClears.Rate.HIGH).staleReads();
+    Row old = Rows.oldKeys(SpringDeletes.Change.TWO_SAVES);
+    lines.replaceAll(line -> stale.matches(line) ? stale.ofCounts(0, 1228) : line);
+    lines.replaceAll(line -> old.matches(line) ? old.ofCounts(9, 4) : line);
+
+    assertThat(publish()).isZero();
+
+    assertThat(read(Publication.PERFORMANCE))
+        .containsSubsequence(
+            "(`spring-clear`) | Paddock | Baseline |",
+            "| every 100 ms, stale reads | 0 | 1,228 |",
+            "(`spring-delete`) | Paddock | Baseline |",
+            "| old keys, two saves | 9 | 4 |");
+  }
+
+  @Test
   void storedJson_reproducesEveryFile() throws IOException {
     set(Rows.HIT_1, pairs(3, 1, 2));
     assertThat(publish()).isZero();

@@ -1,0 +1,112 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Another client saves rows and deletes their cached values with a plain DEL, while callers read
+ * them. Both sides get the same calls at the same time, on keys of their own.
+ */
+final class SpringDeletes {
+  private static final long SEED = 1;
+
+  /** What happens to a cached row. */
+  enum Change {
+    TWO_SAVES("two saves", 2, 2),
+    MANY_SAVES("3 to 8 saves", 3, 8),
+    /** The first save evicts through the cache, which removes the receipt too. */
+    SAVE_AFTER_EVICTION("an eviction and a save", 2, 2);
+
+    private final String label;
+    private final int fewestSaves;
+    private final int mostSaves;
+
+    Change(String label, int fewestSaves, int mostSaves) {
+      this.label = label;
+      this.fewestSaves = fewestSaves;
+      this.mostSaves = mostSaves;
+    }
+
+    String label() {
+      return label;
+    }
+  }
+
+  private final Bench bench;
+  private final long loadNanos;
+  private final int keys;
+
+  private SpringDeletes(Bench bench) {
+    this.bench = bench;
+    this.loadNanos = MILLISECONDS.toNanos(bench.scale().loadMillis());
+    this.keys = bench.scale().fillKeys() / 5;
+  }
+
+  static List<Line> measure(Bench bench) throws InterruptedException {
+    SpringDeletes run = new SpringDeletes(bench);
+    String uri = bench.server().uri();
+    try (AnnotatedReader ours = new AnnotatedReader(uri, true);
+        AnnotatedReader plain = new AnnotatedReader(uri, false)) {
+      // Connects, so that the traffic does not queue behind that.
+      List.of(ours, plain).forEach(each -> new VersionedRow("first").read(each, run.loadNanos));
+      List<Line> lines = new ArrayList<>();
+      for (Change change : Change.values()) {
+        Timeline timeline = new Timeline();
+        List<VersionedRow> ourRows = run.plan(timeline, change, ours, "adopted");
+        List<VersionedRow> plainRows = run.plan(timeline, change, plain, "plain");
+        timeline.play();
+        lines.add(Rows.oldKeys(change).ofCounts(old(ourRows, ours), old(plainRows, plain)));
+      }
+      return lines;
+    }
+  }
+
+  private List<VersionedRow> plan(
+      Timeline timeline, Change change, AnnotatedReader reader, String side) {
+    SplittableRandom random = new SplittableRandom(SEED);
+    List<VersionedRow> rows = new ArrayList<>();
+    for (int i = 0; i < keys; i++) {
+      VersionedRow row = new VersionedRow(side + "-" + change + "-" + i);
+      rows.add(row);
+      long cached = i * loadNanos / 2;
+      timeline.at(cached, () -> row.read(reader, loadNanos));
+
+      long firstSave = cached + 3 * loadNanos;
+      long due = firstSave;
+      int saves = random.nextInt(change.fewestSaves, change.mostSaves + 1);
+      for (int save = 0; save < saves; save++) {
+        boolean evicts = save == 0 && change == Change.SAVE_AFTER_EVICTION;
+        timeline.at(due, () -> save(row, reader, evicts));
+        due += random.nextLong(loadNanos / 40, loadNanos);
+      }
+
+      long end = due + 3 * loadNanos;
+      for (due = firstSave; due < end; ) {
+        due += Math.round(random.nextExponential() * loadNanos / 4);
+        long thisLoad = random.nextLong(loadNanos / 2, 3 * loadNanos / 2);
+        timeline.at(due, () -> row.read(reader, thisLoad));
+      }
+    }
+    return rows;
+  }
+
+  private void save(VersionedRow row, AnnotatedReader reader, boolean evicts) {
+    row.change();
+    if (evicts) {
+      reader.evict(row.key());
+    } else {
+      bench.server().console().command("DEL", AnnotatedReader.KEY_PREFIX + row.key());
+    }
+  }
+
+  private static int old(List<VersionedRow> rows, AnnotatedReader reader) {
+    return (int) rows.stream().filter(row -> row.read(reader, 0) < row.version()).count();
+  }
+}

@@ -1,0 +1,50 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A database row whose cached value shows which of its versions was loaded. */
+final class VersionedRow {
+  private final String key;
+  private final AtomicInteger version = new AtomicInteger();
+  private final AtomicInteger loads = new AtomicInteger();
+
+  VersionedRow(String key) {
+    this.key = key;
+  }
+
+  /** Returns the new version. */
+  int change() {
+    return version.incrementAndGet();
+  }
+
+  /** Returns the version that the cache answers with. A load reads the row as it starts. */
+  int read(AnnotatedReader reader, long loadNanos) {
+    byte[] value =
+        reader.read(
+            key,
+            () -> {
+              loads.incrementAndGet();
+              byte[] loaded = ByteBuffer.wrap(Worker.value()).putInt(version.get()).array();
+              Timeline.pause(loadNanos);
+              return loaded;
+            });
+    return ByteBuffer.wrap(value).getInt();
+  }
+
+  String key() {
+    return key;
+  }
+
+  int version() {
+    return version.get();
+  }
+
+  int loads() {
+    return loads.get();
+  }
+}
