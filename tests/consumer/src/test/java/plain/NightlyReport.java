@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The README's lock on Redis, then one on the etcd that the argument names. */
+/** A lock on Redis, then one on the etcd that the argument names. */
 public final class NightlyReport {
   record Reports(List<Long> tokens) {
     void write(long fencingToken) {

@@ -19,7 +19,7 @@ public final class Quickstart {
               .<Long, Post>cache("posts", JacksonCodec.of(Post.class))
               .serveStaleFor(Duration.ofMinutes(5))
               .build();
-      System.out.println(posts.get(42L, id -> new Post(id, "loaded once in the fleet")));
+      System.out.println(posts.get(42L, id -> new Post(id, "Hello")));
     }
   }
 }

@@ -12,7 +12,7 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.stereotype.Component;
 
-/** The README's Spring example. It imports nothing from Paddock. */
+/** An application with one cached method. It imports nothing from Paddock. */
 @SpringBootApplication
 @EnableCaching
 public class Blog {

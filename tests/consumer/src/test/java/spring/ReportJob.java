@@ -1,0 +1,47 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package spring;
+
+import dev.paddock.spring.boot.Leased;
+import org.springframework.boot.CommandLineRunner;
+import org.springframework.context.annotation.Bean;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+
+/** The README's scheduled job. It is called twice when {@link Blog} starts. */
+@Component
+class ReportJob {
+  @Component
+  static class Reports {
+    private int written;
+
+    void write() {
+      written++;
+    }
+  }
+
+  private final Reports reports;
+
+  ReportJob(Reports reports) {
+    this.reports = reports;
+  }
+
+  @Scheduled(cron = "0 0 3 * * *")
+  @Leased(value = "nightly-report", atLeastFor = "1m")
+  public void report() {
+    reports.write();
+  }
+
+  @Bean
+  static CommandLineRunner reportTwice(ReportJob job, Reports reports) {
+    return args -> {
+      job.report();
+      job.report();
+      if (reports.written != 1) {
+        throw new AssertionError(reports.written + " reports within the minimum hold");
+      }
+    };
+  }
+}
