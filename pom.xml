@@ -57,6 +57,7 @@
     <module>tests/paddock-compatibility-tests</module>
     <module>tools/paddock-benchmarks</module>
     <module>examples/trending-posts</module>
+    <module>tests/paddock-tutorial</module>
   </modules>
 
   <properties>

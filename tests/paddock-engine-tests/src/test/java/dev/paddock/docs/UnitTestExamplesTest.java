@@ -26,26 +26,26 @@ final class UnitTestExamplesTest {
 
   @Test
   void title_askedForByTwoProcesses_isLoadedOnce() throws Exception {
-    try (InMemoryPaddock fleet = InMemoryPaddock.virtual(1)) {
-      Cache<Long, String> here = titles(fleet.paddock());
-      Cache<Long, String> there = titles(fleet.newProcess());
+    try (InMemoryPaddock kit = InMemoryPaddock.virtual(1)) {
+      Cache<Long, String> here = titles(kit.paddock());
+      Cache<Long, String> there = titles(kit.newProcess());
 
-      assertThat(fleet.call(() -> here.get(42L, id -> "loaded here"))).isEqualTo("loaded here");
-      assertThat(fleet.call(() -> there.get(42L, id -> "loaded there"))).isEqualTo("loaded here");
+      assertThat(kit.call(() -> here.get(42L, id -> "loaded here"))).isEqualTo("loaded here");
+      assertThat(kit.call(() -> there.get(42L, id -> "loaded there"))).isEqualTo("loaded here");
     }
   }
 
   @Test
   void title_pastItsTimeToLive_isServedStaleAndRefreshed() throws Exception {
-    try (InMemoryPaddock fleet = InMemoryPaddock.virtual(1)) {
-      Cache<Long, String> titles = titles(fleet.paddock());
-      assertThat(fleet.call(() -> titles.get(42L, id -> "old"))).isEqualTo("old");
+    try (InMemoryPaddock kit = InMemoryPaddock.virtual(1)) {
+      Cache<Long, String> titles = titles(kit.paddock());
+      assertThat(kit.call(() -> titles.get(42L, id -> "old"))).isEqualTo("old");
 
-      fleet.environment().advance(Duration.ofMinutes(2));
+      kit.environment().advance(Duration.ofMinutes(2));
 
-      assertThat(fleet.call(() -> titles.get(42L, id -> "new"))).isEqualTo("old");
-      fleet.environment().run();
-      assertThat(fleet.call(() -> titles.get(42L, id -> "newer"))).isEqualTo("new");
+      assertThat(kit.call(() -> titles.get(42L, id -> "new"))).isEqualTo("old");
+      kit.environment().run();
+      assertThat(kit.call(() -> titles.get(42L, id -> "newer"))).isEqualTo("new");
     }
   }
 }
