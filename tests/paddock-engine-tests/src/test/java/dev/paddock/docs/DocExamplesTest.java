@@ -83,7 +83,7 @@ final class DocExamplesTest {
         files(
             path ->
                 path.toString().endsWith(language.equals("java") ? ".java" : ".kt")
-                    && path.toString().contains(folder))) {
+                    && (path.toString().contains(folder) || path.startsWith("examples")))) {
       sources.add(text(source));
     }
     return sources;
@@ -134,6 +134,38 @@ final class DocExamplesTest {
     }
     assertThat(broken).as("broken links").isEmpty();
     assertThat(links).as("links found").isGreaterThanOrEqualTo(50);
+  }
+
+  @Test
+  void links_inMessagesAlertsAndComments_leadToFilesAndHeadings() throws IOException {
+    List<String> broken = new ArrayList<>();
+    int links = 0;
+    for (Path source : files(DocExamplesTest::mayNamePages)) {
+      for (String link : Pages.namedPages(text(source))) {
+        links++;
+        String why = Pages.whyBroken(ROOT.resolve("README.md"), link);
+        if (why != null) {
+          broken.add(ROOT.relativize(source) + ": " + link + ": " + why);
+        }
+      }
+    }
+    assertThat(broken).as("broken links").isEmpty();
+    assertThat(links).as("links found").isGreaterThanOrEqualTo(30);
+  }
+
+  private static boolean mayNamePages(Path path) {
+    return path.toString()
+        .matches("paddock|\\.ci/.*|.*\\.(java|kt|lua|ya?ml|json|xml|sh|txt|m?js|html|properties)");
+  }
+
+  @Test
+  void contents_ofTheManual_listEveryPage() throws IOException {
+    Path docs = ROOT.resolve("docs");
+    List<Path> manual =
+        files(path -> path.toString().matches("docs/(?!decisions|internals|README).*\\.md"));
+    assertThat(Pages.relativeLinks(text(docs.resolve("README.md"))))
+        .map(link -> docs.resolve(link))
+        .containsAll(manual);
   }
 
   @Test
@@ -192,7 +224,7 @@ final class DocExamplesTest {
     for (Path script : scripts) {
       used.addAll(Pages.redisCommands(text(script)));
     }
-    String acl = text(ROOT.resolve("docs/operations/redis-acl.md"));
+    String acl = text(ROOT.resolve("docs/operations/redis.md"));
     assertThat(scripts).as("scripts").hasSizeGreaterThanOrEqualTo(7);
     assertThat(used).contains("GET", "SET", "PUBLISH");
     for (String command : used) {

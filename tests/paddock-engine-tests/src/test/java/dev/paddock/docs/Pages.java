@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads Markdown as far as the checks of the documentation need it. */
 final class Pages {
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
+  private static final Pattern PAGE_PATH = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
   private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*?) *#*$");
   private static final Pattern REDIS_COMMAND =
@@ -115,6 +117,11 @@ final class Pages {
       }
     }
     return links;
+  }
+
+  /** Returns the pages that source code names by their path from the repository's root. */
+  static List<String> namedPages(String source) {
+    return PAGE_PATH.matcher(source).results().map(MatchResult::group).toList();
   }
 
   /** Says why a link of a page leads nowhere; null if it leads somewhere. */
