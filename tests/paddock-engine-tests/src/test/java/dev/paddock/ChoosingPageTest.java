@@ -292,7 +292,7 @@ final class ChoosingPageTest {
   @Test
   void page_linksToAnchorsThatExist() throws IOException {
     String page = Files.readString(PAGE);
-    String options = Files.readString(Path.of("../..", "docs", "reference", "configuration.md"));
+    String options = Files.readString(Path.of("../..", "docs", "reference", "java-options.md"));
     Matcher link =
         Pattern.compile("\\]\\((?:\\.\\./guides/recipes\\.md)?#([\\w-]+)\\)")
             .matcher(page + options);
