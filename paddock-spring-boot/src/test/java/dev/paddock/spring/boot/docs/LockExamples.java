@@ -1,0 +1,100 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.docs;
+
+import dev.paddock.FenceOutcome;
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
+import dev.paddock.jdbc.FenceTable;
+import dev.paddock.spring.boot.CurrentLease;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockLockProvider;
+import dev.paddock.spring.boot.PaddockLockRegistry;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.Transactional;
+
+/** The Spring examples of the guides to locks and fencing. */
+@SuppressWarnings("ClassCanBeStatic") // the guide shows ReportJob as a top-level class
+final class LockExamples {
+  private LockExamples() {}
+
+  interface Reports {
+    void write();
+  }
+
+  interface Orders {
+    void ship(long id);
+  }
+
+  interface Board {
+    void rebuild();
+  }
+
+  @Component
+  class ReportJob {
+    private final Reports reports;
+
+    ReportJob(Reports reports) {
+      this.reports = reports;
+    }
+
+    @Scheduled(cron = "0 0 3 * * *")
+    @Leased(value = "nightly-report", atLeastFor = "1m")
+    public void report() {
+      reports.write();
+    }
+  }
+
+  static class Shipping {
+    private final Orders orders;
+
+    Shipping(Orders orders) {
+      this.orders = orders;
+    }
+
+    @Leased(value = "order", key = "#id", waitTime = "5s", whenHeld = Leased.WhenHeld.FAIL)
+    public void ship(long id) {
+      orders.ship(id);
+    }
+  }
+
+  static class Adapters {
+    @Bean
+    LockProvider lockProvider(LeaseLock leaseLock) {
+      return new PaddockLockProvider(leaseLock);
+    }
+
+    @Bean
+    PaddockLockRegistry lockRegistry(LeaseLock leaseLock) {
+      return new PaddockLockRegistry(leaseLock, "registry-key");
+    }
+  }
+
+  static class BoardJob {
+    private final JdbcTemplate jdbcTemplate;
+    private final Board board;
+
+    BoardJob(JdbcTemplate jdbcTemplate, Board board) {
+      this.jdbcTemplate = jdbcTemplate;
+      this.board = board;
+    }
+
+    @Leased("rebuild-board")
+    @Transactional
+    public void rebuild() {
+      Lease lease = CurrentLease.get().orElseThrow();
+      ConnectionCallback<FenceOutcome> fence = db -> FenceTable.create().pass(db, "board", lease);
+      if (!jdbcTemplate.execute(fence).accepted()) {
+        throw new IllegalStateException("Another instance has taken over the board");
+      }
+      board.rebuild();
+    }
+  }
+}
