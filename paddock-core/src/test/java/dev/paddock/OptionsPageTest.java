@@ -30,9 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The table in {@code docs/reference/configuration.md} says what the code does. */
+/** The tables in {@code docs/reference/java-options.md} say what the code does. */
 final class OptionsPageTest {
-  private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
+  private static final Path PAGE = Path.of("..", "docs", "reference", "java-options.md");
 
   private static final List<Class<?>> OWNERS =
       List.of(CacheBuilder.class, CallOptions.class, Paddock.Builder.class);
@@ -51,8 +51,11 @@ final class OptionsPageTest {
 
   private static List<Row> rows() throws IOException {
     List<Row> rows = new ArrayList<>();
+    String owner = "";
     for (String line : Files.readAllLines(PAGE)) {
-      if (line.startsWith("| `") && !line.startsWith("| `paddock.")) {
+      if (line.startsWith("## ")) {
+        owner = line.substring(3).replace("`", "");
+      } else if (line.startsWith("| `")) {
         List<String> cells =
             Arrays.stream(line.substring(1, line.lastIndexOf('|')).split("\\|", -1))
                 .map(String::strip)
@@ -60,7 +63,7 @@ final class OptionsPageTest {
         assertThat(cells).as(line).hasSize(6);
         rows.add(
             new Row(
-                cells.get(0).replace("`", ""),
+                owner + "." + cells.get(0).replace("`", ""),
                 cells.get(1),
                 cells.get(2),
                 cells.get(3),

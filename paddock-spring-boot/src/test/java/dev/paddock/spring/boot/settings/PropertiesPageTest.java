@@ -8,16 +8,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,25 +28,79 @@ import org.springframework.boot.json.JsonParserFactory;
 
 /** Keeps the page of properties, and what an IDE offers, in line with the classes. */
 final class PropertiesPageTest {
+  private static final String DEFAULTS = "paddock.defaults.";
+
+  /** The parts of a description, which the page shows in separate columns. */
+  private static final Pattern DESCRIPTION =
+      Pattern.compile(
+          "(?<meaning>.+?)(?:: |, (?=true by))(?:(?<values>.+), )?"
+              + "(?<standard>.+) by default(?<exception> \\(.+\\)|)\\.(?<note>.*)");
+
+  private record Row(String meaning, String values, String standard, String kinds) {}
+
   @Test
   void page_ofProperties_namesEachWithItsDescription() throws IOException {
-    List<String> rows =
-        Files.readAllLines(root().resolve("docs/reference/configuration.md"), UTF_8).stream()
-            .filter(line -> line.startsWith("| `paddock"))
-            .toList();
-    List<String> named = new ArrayList<>();
+    Map<String, Row> rows = rows();
+    assertThat(rows).hasSameSizeAs(metadata()).hasSizeGreaterThan(40);
     for (Map<String, Object> property : metadata()) {
-      String name = "| `" + property.get("name") + "` |";
-      named.add(name);
-      assertThat(rows)
-          .as(name)
-          .filteredOn(row -> row.startsWith(name))
-          .singleElement()
-          .asString()
-          .endsWith("| " + property.get("description") + " |");
+      String name = String.valueOf(property.get("name"));
+      String description = String.valueOf(property.get("description"));
+      Row row = requireNonNull(rows.get(name), name);
+      Matcher parts = DESCRIPTION.matcher(description);
+      if (!parts.matches()) {
+        assertThat(row.meaning()).as(name).isEqualTo(description);
+        continue;
+      }
+      String standard = parts.group("standard") + parts.group("exception");
+      assertThat(row.standard()).as(name).isEqualTo(standard);
+      assertThat(row.meaning()).as(name).startsWith(parts.group("meaning"));
+      assertThat(row.meaning()).as(name).endsWith("." + parts.group("note"));
+      if (parts.group("values") != null) {
+        assertThat(row.values()).as(name).isEqualTo(parts.group("values"));
+      }
     }
-    assertThat(rows).hasSameSizeAs(named);
-    assertThat(named).hasSizeGreaterThan(40);
+  }
+
+  @Test
+  void kinds_ofEachCacheProperty_areThoseThatReadIt() throws IOException {
+    for (Map.Entry<String, Row> row : rows().entrySet()) {
+      if (row.getKey().startsWith(DEFAULTS)) {
+        String name = row.getKey().substring(DEFAULTS.length());
+        assertThat(row.getValue().kinds()).as(name).isEqualTo(kindsThatRead(name));
+      }
+    }
+  }
+
+  private static String kindsThatRead(String name) {
+    boolean needsValues =
+        AdoptedOptions.OWN_NAMES.contains(name) || AdoptedOptions.NOT_COORDINATED.contains(name);
+    return switch (name) {
+      case "enabled" -> "all";
+      case "adopt" -> "adopted, coordinated";
+      case "coordinate" -> "coordinated";
+      case "protection" -> "adopted, cache-aside, coordinated";
+      case "confirm-loads" -> "adopted, cache-aside";
+      default -> {
+        if (needsValues) {
+          yield "adopted, cache-aside, own";
+        }
+        yield AdoptedOptions.NAMES.contains(name) ? "all" : "own";
+      }
+    };
+  }
+
+  /** Returns the rows of the page's tables, by the full name of their property. */
+  private static Map<String, Row> rows() throws IOException {
+    Map<String, Row> rows = new HashMap<>();
+    for (String line : Files.readAllLines(root().resolve("docs/reference/properties.md"), UTF_8)) {
+      if (line.startsWith("| `")) {
+        String[] cells = line.replace("`", "").split(" ?\\| ?", -1);
+        String name = cells[1].startsWith("paddock.") ? cells[1] : DEFAULTS + cells[1];
+        assertThat(rows).doesNotContainKey(name);
+        rows.put(name, new Row(cells[2], cells[3], cells[4], cells[5]));
+      }
+    }
+    return rows;
   }
 
   @Test
