@@ -39,7 +39,7 @@ public record AcquireReply(
     long noteAgeMillis,
     long tally,
     Reason reason) {
-  /** Creates a reply for the usual reason. */
+  /** Creates a reply with {@link Reason#USUAL}. */
   public AcquireReply(
       Status status,
       long epoch,

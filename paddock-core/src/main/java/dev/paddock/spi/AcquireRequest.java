@@ -9,29 +9,30 @@ import static java.util.Objects.requireNonNull;
 import org.jspecify.annotations.Nullable;
 
 /**
- * "Give me the value if it is fresh, else the right to load it."
+ * A request for a key's value if it is fresh, and otherwise for the lease to load it.
  *
- * @param key which value
- * @param owner 128 random bits as 32 lower-case hexadecimal digits, fresh for each acquisition; the
- *     same request sent again with the same owner is recognised as a replay
- * @param leaseMillis how long the lease lasts when granted; at least 1
- * @param graceMillis how long the lease's record is kept; more than {@code leaseMillis}
- * @param newEpoch 64 random bits, of which the lower 32 are not all 0: the store makes the epoch of
- *     them if this grant is the first since the last invalidation or stored fill. It must make
- *     another one if the same request arrives again after that: else a fill that an invalidation
- *     has ruled out would be stored
- * @param mode what counts as fresh enough
- * @param degraded whether a caller that has waited long enough asks for the one degraded load that
- *     each lease allows beside its holder
- * @param seen for {@link Mode#REPLACE_STALE} and {@link Mode#REPLACE_BROKEN} the entry that is to
- *     be replaced; a different one found in the store counts as usual
- * @param validForMillis a store that executes this later than so many milliseconds from now answers
- *     {@link AcquireReply.Status#TOO_LATE} and does nothing; at least 1
- * @param note a number of up to 16 digits that the store keeps with a granted lease and shows to
- *     other requests that have a note; 0 for none
- * @param takeOverEpoch with {@code takeOverSeq}, names a live lease that this request replaces as
- *     if it had expired; 0 for none. It needs a note. A store that ignores it disables hedged loads
- * @param takeOverSeq the holder's seq, as in {@link AcquireReply#seq}
+ * @param key the key of the value
+ * @param owner 128 random bits as 32 lowercase hexadecimal digits, unique to this acquisition; the
+ *     store uses it to recognize a resent request
+ * @param leaseMillis how long the lease lasts if it is granted; at least 1
+ * @param graceMillis how long the store keeps the lease record; more than {@code leaseMillis}
+ * @param newEpoch 64 random bits, of which the lower 32 are not all 0. The store derives the epoch
+ *     from them if this grant is the first since the last invalidation or stored fill. If the same
+ *     request arrives again after that epoch has ended, the store must derive a different one.
+ *     Otherwise it would accept a fill that an invalidation has ruled out.
+ * @param mode which values are fresh enough to be returned
+ * @param degraded whether the caller has waited long enough to ask for the one extra load that each
+ *     lease allows besides its holder's
+ * @param seen the entry to replace, for {@link Mode#REPLACE_STALE} and {@link Mode#REPLACE_BROKEN}.
+ *     If the store holds a different entry, it treats that one as in {@link Mode#NORMAL}.
+ * @param validForMillis the deadline of the request, in milliseconds from now and at least 1. After
+ *     it, the store changes nothing and replies {@link AcquireReply.Status#TOO_LATE}.
+ * @param note a number of up to 16 digits, or 0 for none. The store keeps it with a granted lease,
+ *     and returns it to other requests that also have a note.
+ * @param takeOverEpoch the epoch of a live lease that this request replaces as if it had expired,
+ *     or 0 for none. A takeover needs a note. If a store ignores takeovers, Paddock cannot hedge
+ *     slow loads.
+ * @param takeOverSeq the {@link AcquireReply#seq} of the lease to replace
  */
 public record AcquireRequest(
     StoreKey key,
@@ -77,19 +78,22 @@ public record AcquireRequest(
   public enum Mode {
     /** A fresh value is returned. */
     NORMAL,
-    /** As {@link #NORMAL}, but the value seen counts as stale even while it is fresh. */
+    /** Like {@link #NORMAL}, but the entry in {@code seen} counts as stale even if it is fresh. */
     REPLACE_STALE,
-    /** As {@link #NORMAL}, but the value seen counts as missing: its payload can't be used. */
+    /**
+     * Like {@link #NORMAL}, but the entry in {@code seen} counts as missing, because its payload is
+     * unusable.
+     */
     REPLACE_BROKEN,
     /** Whatever is stored counts as stale. */
     FORCED
   }
 
   /**
-   * Checks the values.
+   * Checks the arguments.
    *
-   * @throws IllegalArgumentException if a number is out of range, the owner is malformed, or a mode
-   *     that replaces lacks the entry seen
+   * @throws IllegalArgumentException if a number is out of range, the owner is malformed, or the
+   *     mode replaces an entry and {@code seen} is null
    */
   public AcquireRequest {
     requireNonNull(key, "key");

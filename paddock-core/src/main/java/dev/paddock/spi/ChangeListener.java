@@ -25,10 +25,10 @@ public interface ChangeListener {
   void missed();
 
   /**
-   * An invalidation was announced that the store has no record of. Either it belongs to another
-   * database, or its marker is already lost.
+   * Called when a notification announces an invalidation that the store has no record of. Either
+   * the invalidation belongs to another database, or its marker has already been lost.
    *
-   * @param label which marker, see {@link BarrierRequest#label()}
+   * @param label the {@link BarrierRequest#label()} of the marker
    */
   default void unconfirmed(String label) {}
 }

@@ -7,14 +7,15 @@ package dev.paddock.spi;
 import static java.util.Objects.requireNonNull;
 
 /**
- * "Store what I loaded, unless something newer has happened, and free my lease."
+ * A request to store a loaded value and release its lease. The store rejects the value if a put, an
+ * invalidation or a newer load has made it obsolete.
  *
- * @param key which value
- * @param owner the owner of the lease it was loaded under
- * @param entry the value, with the lease's epoch and seq in it
- * @param ttlMillis how long the store keeps it (hard TTL); at least 1
- * @param receipt what the store keeps beside an adopted value; other stores ignore it
- * @param receiptMillis how long it keeps that; at least 1, unless there is no receipt
+ * @param key the key of the value
+ * @param owner the owner of the lease under which the value was loaded
+ * @param entry the value, with the epoch and seq of that lease
+ * @param ttlMillis how long the store keeps the value (its hard TTL); at least 1
+ * @param receipt which receipt to keep beside the value; only a store of adopted values uses it
+ * @param receiptMillis how long the store keeps the receipt; at least 1, unless there is none
  */
 public record FillRequest(
     StoreKey key,
@@ -24,8 +25,9 @@ public record FillRequest(
     Receipt receipt,
     long receiptMillis) {
   /**
-   * What a fill leaves in place of its lease record. It expires before the value, and an
-   * invalidation removes both. If only the value is gone, another client has deleted it.
+   * Whether a fill replaces its lease record with a receipt, which reveals deletes by other
+   * clients. A receipt expires before its value, and an invalidation removes both. If the value is
+   * gone but its receipt is still there, another client must have deleted the value.
    */
   public enum Receipt {
     /** Nothing is left. */

@@ -12,34 +12,41 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps values and fill leases for a fleet of processes. The smallest set of primitives: retries,
- * waiting, jitter, time-outs and metrics stay in the engine.
+ * The backend of a {@link dev.paddock.Cache}, which keeps the values and fill leases that all
+ * processes share. Implement it to cache in another system, and verify it with {@code FillStoreTck}
+ * from {@code paddock-testkit}. A store provides only the basic operations. Paddock adds retries,
+ * waiting, jitter, timeouts and metrics.
  *
- * <p>Each operation is one atomic step in the store. None blocks but {@link #readHere}. A stage
- * completes exceptionally with a {@link dev.paddock.StoreException}; its {@link
- * dev.paddock.StoreException#mayHaveHappened()} says whether the outcome is <em>unknown</em> (a
- * lost connection after sending) or the operation certainly did not happen. A stage may also never
- * complete: the engine puts a deadline on each. An error is never reported as a miss.
+ * <p><b>Loading.</b> When a {@link #read} finds no fresh value, Paddock calls {@link #acquire} to
+ * get the key's <em>lease</em>, a time-limited permission to load it. The holder renews the lease
+ * with {@code extend} while its loader runs. It then stores the result with {@link #fill}, or calls
+ * {@link #release} if it has nothing to store. The {@linkplain dev.paddock.spi package
+ * documentation} defines the terms <em>owner</em>, <em>epoch</em> and <em>seq</em>.
  *
- * <p>Thread-safe. Stages may complete on any thread, but not on the calling one under a lock of the
- * store.
+ * <p><b>Atomicity.</b> Each operation must be one atomic step in the store.
+ *
+ * <p><b>Errors.</b> A failure completes the stage with a {@link dev.paddock.StoreException}. Its
+ * {@link dev.paddock.StoreException#mayHaveHappened() mayHaveHappened()} is true if the outcome is
+ * unknown, for example because the connection was lost after the command was sent. It is false if
+ * the operation certainly had no effect. Never report a failure as a miss. A stage is allowed to
+ * stay incomplete forever, because Paddock applies a timeout to each one.
+ *
+ * <p><b>Threads.</b> Implementations must be thread-safe, and only {@link #readHere} may block.
+ * Stages may complete on any thread, except on the calling thread while it holds one of the store's
+ * internal locks.
  */
 public interface FillStore {
 
-  /**
-   * Reads a value. Idempotent.
-   *
-   * @param key which value
-   * @return what was found
-   */
+  /** Reads the entry that is stored under a key. It is idempotent. */
   CompletionStage<ReadReply> read(StoreKey key);
 
   /**
-   * Reads several values, with as few round trips as the store can. Idempotent. Each is a read of
-   * its own: they need not be of one moment, and one that fails says nothing about the others.
+   * Reads several keys in as few round trips as possible. It is idempotent. The reads are
+   * independent: they need not form a snapshot, and one may fail while the others succeed. The
+   * default calls {@link #read} for each key.
    *
-   * @param keys which values, no two the same; not changed afterwards
-   * @return what was found, in the order of the keys; by default a {@link #read} of each
+   * @param keys distinct keys; the caller does not modify the list afterwards
+   * @return one stage for each key, in the same order
    */
   default List<CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<CompletionStage<ReadReply>> all = new ArrayList<>(keys.size());
@@ -50,118 +57,120 @@ public interface FillStore {
   }
 
   /**
-   * Reads a value for the calling thread, which has nothing to do until it is there. The one
-   * operation that may block: for no longer than a command time-out, without a lock of the store,
-   * and so that nobody else waits for this thread. The stage then is complete when it is returned.
+   * Like {@link #read}, but may block the calling thread, which would have to wait for the reply
+   * anyway. It is idempotent, and the default calls {@code read}.
    *
-   * <p>The engine calls this on the thread of a blocking call only, never on a thread of its own,
-   * of the executor or of the store. Idempotent. By default {@link #read}.
+   * <p>An implementation that blocks must return a completed stage within one command timeout.
+   * While it blocks, it must not hold an internal lock or make other threads wait for this one.
    *
-   * @param key which value
-   * @return what was found
+   * <p>Paddock calls this method only on the thread of an application's blocking call. It never
+   * calls it on its own threads, or on those of the executor or the store.
    */
   default CompletionStage<ReadReply> readHere(StoreKey key) {
     return read(key);
   }
 
   /**
-   * Returns the value if it is fresh, else grants the lease or says who has it. Idempotent by
-   * owner.
-   *
-   * @param request what is asked
-   * @return the answer
+   * Returns the value if it is fresh, and otherwise tries to acquire the lease for loading it. If
+   * another owner holds the lease, the reply describes that lease. Repeating a request with the
+   * same owner has no further effect.
    */
   CompletionStage<AcquireReply> acquire(AcquireRequest request);
 
   /**
-   * Stores a loaded value unless something newer has happened. Idempotent by owner, epoch and seq.
+   * Stores a value that was loaded under a lease, unless a put, an invalidation or a newer load has
+   * made it obsolete. Repeating a request with the same owner, epoch and seq has no further effect.
    *
-   * @param request what to store
-   * @return what became of it
+   * @return whether the value was stored, and if not, why
    */
   CompletionStage<FillOutcome> fill(FillRequest request);
 
   /**
-   * Stores a value that was not loaded under a lease; loads in flight will not overwrite it.
+   * Stores a value that was not loaded under a lease. Loads that are already running must not
+   * overwrite it.
    *
-   * @param key which value
    * @param entry the value, with {@link StoredEntry#NO_EPOCH}
-   * @param ttlMillis how long the store keeps it; at least 1
-   * @param validForMillis a store that executes this later than so many milliseconds from now does
-   *     nothing; at least 1
-   * @return what became of it
+   * @param ttlMillis how long the store keeps the value; at least 1
+   * @param validForMillis the deadline of the request, in milliseconds from now and at least 1; the
+   *     store must not execute the request after it
+   * @return whether the value was stored, and if not, why
    */
   CompletionStage<PutOutcome> put(
       StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis);
 
   /**
-   * Removes a value; loads in flight will not store theirs. Idempotent.
+   * Removes a value, and stops loads that are already running from storing their results. It is
+   * idempotent.
    *
-   * @param key which value
-   * @param holdOffMillis how long from now nobody may store; 0 for no such pause
-   * @return completes when it has happened
+   * @param holdOffMillis how long from now no load may store a value for the key; 0 for no hold-off
+   * @return a stage that completes once the invalidation has taken effect
    */
   CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis);
 
   /**
-   * Makes a value stale from now on; loads in flight will not store theirs. Idempotent.
+   * Marks a value as stale, and stops loads that are already running from storing their results. It
+   * is idempotent.
    *
-   * @param key which value
-   * @param holdOffMillis how long from now nobody may store; 0 for no such pause
-   * @return completes when it has happened, also when there was no value
+   * @param holdOffMillis how long from now no load may store a value for the key; 0 for no hold-off
+   * @return a stage that completes once this has taken effect, even if the key had no value
    */
   CompletionStage<Void> expire(StoreKey key, long holdOffMillis);
 
   /**
-   * Raises a barrier: values whose loads began no later are outdated. It is stored as a negative
-   * entry whose load start is the barrier, and read like a value. Idempotent in effect: what is
-   * executed twice raises it twice.
+   * Invalidates a tag or a whole cache by advancing its invalidation timestamp (barrier). A value
+   * is outdated if its load began at or before that time.
    *
-   * @param request which barrier, and how far
-   * @return the barrier, milliseconds of the store's clock
+   * <p>Paddock reads the timestamp like a value, so the store must keep it as a negative entry
+   * whose {@link StoredEntry#loadStartMillis()} is the timestamp. Repeating a request is safe,
+   * although it advances the timestamp again.
+   *
+   * @return the new timestamp, in milliseconds on the store's clock
    */
   CompletionStage<Long> raiseBarrier(BarrierRequest request);
 
   /**
-   * Asks to be told when keys of a space are put, invalidated or expired, by any process, and when
-   * barriers of it are raised. Fills are not told. Messages may be lost, so this bounds nothing; it
-   * only shortens.
+   * Subscribes to the changes that any process makes to a cache. The listener is notified when a
+   * key is put, invalidated or expired, and when an invalidation timestamp advances. It is not
+   * notified of fills.
    *
-   * @param space what the keys have in common, see {@link StoreKey#space()}
-   * @param listener takes the messages
-   * @return the subscription; where it could not begin nothing is ever told
+   * <p>Notifications may be lost. They help a process notice a change sooner, but no guarantee
+   * depends on them.
+   *
+   * @param space the {@linkplain StoreKey#space() key space} of the cache
+   * @return the subscription; if subscribing fails, the listener is never called
    */
   HintSubscription watch(byte[] space, ChangeListener listener);
 
   /**
-   * Extends a lease to its full length from now; never shortens it, never recreates it. Idempotent.
+   * Renews a lease, so that it lasts its full duration from now. It never shortens or recreates a
+   * lease, and is idempotent.
    *
-   * @param key which value
-   * @param owner the owner of the lease
-   * @param epoch its epoch
-   * @param leaseMillis the length; at least 1
-   * @param graceMillis how long the lease's record is kept; more than {@code leaseMillis}
-   * @return what became of it
+   * @param owner the owner from the {@link AcquireRequest}
+   * @param epoch the epoch in which the lease was granted
+   * @param leaseMillis the duration of the lease; at least 1
+   * @param graceMillis how long the store keeps the lease record; more than {@code leaseMillis}
+   * @return whether the lease was renewed, and if not, why
    */
   CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis);
 
   /**
-   * Frees a lease without storing a value. Idempotent. If it was the first grant of its epoch, and
-   * there is no waiter, cool-down or hold-off, the store may delete its record.
+   * Releases a lease without storing a value. It is idempotent. The store may delete the lease
+   * record if the lease was the first of its epoch and the key has no waiter, failure backoff or
+   * hold-off.
    *
-   * @param key which value
-   * @param owner the owner of the lease
-   * @param coolDownMillis how long from now nobody may acquire it; 0 for no such pause
-   * @param graceMillis how long the lease's record is kept
-   * @return true if the lease was this owner's
+   * @param owner the owner from the {@link AcquireRequest}
+   * @param coolDownMillis the failure backoff, which starts now and during which nobody may acquire
+   *     the lease; 0 for none
+   * @param graceMillis how long the store keeps the lease record
+   * @return true if the lease belonged to this owner
    */
   CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis);
 
   /**
-   * Extends a lease, and replaces its {@link AcquireRequest#note} if it has one. The note's age
-   * starts again. By default the note is ignored.
+   * Renews a lease and, if the lease has a {@linkplain AcquireRequest#note note}, replaces that
+   * note and resets its age. The default renews the lease and ignores the note.
    */
   default CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
@@ -169,28 +178,30 @@ public interface FillStore {
   }
 
   /**
-   * Frees the lease of a load that is still running, and keeps its record so that a late fill
-   * counts. Idempotent.
+   * Releases the lease of a load that is still running. The store must keep the lease record, so
+   * that the load can still store its result later. It is idempotent, and the default calls {@link
+   * #release}.
    *
-   * @param key which value
-   * @param owner the owner of the lease
-   * @param graceMillis how long the lease's record is kept
-   * @return true if the lease was this owner's; by default the result of {@link #release}
+   * @param owner the owner from the {@link AcquireRequest}
+   * @param graceMillis how long the store keeps the lease record
+   * @return true if the lease belonged to this owner
    */
   default CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
     return release(key, owner, 0, graceMillis);
   }
 
   /**
-   * Frees a lease, and adds to the {@link AcquireReply#tally} of the key's epoch. It adds even if
-   * the lease is another's by now, and notifies the waiters. By default it only releases, so that
-   * waiters in other processes do not learn how a load has ended.
+   * Releases a lease, and reports to the waiters how its load ended. The store adds the amount to
+   * the {@link AcquireReply#tally} of the key's epoch, even if another owner holds the lease by
+   * now, and notifies the waiters.
    *
-   * @param key which value
-   * @param owner the owner of the lease
-   * @param graceMillis how long the lease's record is kept
+   * <p>The default only releases the lease, so waiters in other processes do not learn how the load
+   * ended.
+   *
+   * @param owner the owner from the {@link AcquireRequest}
+   * @param graceMillis how long the store keeps the lease record
    * @param amount at least 1, and less than 10<sup>15</sup>
-   * @return true if the lease was this owner's
+   * @return true if the lease belonged to this owner
    */
   default CompletionStage<Boolean> releaseAndTally(
       StoreKey key, String owner, long graceMillis, long amount) {
@@ -198,24 +209,23 @@ public interface FillStore {
   }
 
   /**
-   * Asks for hints that something happened to a key. Hints are an optimisation: the engine polls
-   * underneath.
+   * Subscribes to notifications about one key. They only shorten waits, because Paddock also polls.
    *
-   * @param key which value
-   * @param onHint runs at each hint, on any thread; must not block or throw. Takes the entry that a
-   *     fill has just stored, if the store sends it along, else null: then something else happened,
-   *     or may have
-   * @return the subscription
+   * @param onHint runs for each notification, on any thread, and must not block or throw. It
+   *     receives the entry that a fill has just stored, if the store includes it. Otherwise it
+   *     receives null, which means that the key or its lease may have changed in any way.
    */
   HintSubscription subscribe(StoreKey key, Consumer<@Nullable StoredEntry> onHint);
 
   /**
-   * Acquires, renews and returns permits of a fleet-wide load limit. Idempotent by process and
-   * sequence.
+   * Acquires, renews and returns the permits of a load limit that all processes share. Repeating a
+   * request with the same process and sequence has no further effect.
    *
-   * @param request what the process holds and needs
-   * @return what it may use; by default "not supported", so that the limit applies to each process
-   *     separately, with a warning
+   * <p>The default replies that shared limits are not supported. Paddock then logs a warning and
+   * applies the limit to each process separately.
+   *
+   * @param request the permits that the process holds and needs
+   * @return the permits that it may use
    */
   default CompletionStage<PermitReply> syncPermits(PermitRequest request) {
     return CompletableFuture.completedFuture(
@@ -225,7 +235,7 @@ public interface FillStore {
   /**
    * Subscribes a process to changes of a load limit.
    *
-   * @return the subscription; by default null, so that the engine polls
+   * @return the subscription, or null if Paddock has to poll, which is the default
    */
   default @Nullable HintSubscription watchPermits(
       StoreKey key, String process, PermitListener listener) {
@@ -233,35 +243,38 @@ public interface FillStore {
   }
 
   /**
-   * Names the part of the store that has a key and may fail by itself, without a round trip: where
-   * that does not answer, the others are asked all the same.
+   * Identifies the shard that holds a key, without a round trip. A shard is a part of the store
+   * that can fail independently. While one shard does not respond, Paddock keeps using the others.
    *
-   * @param key which value
-   * @return equal for keys of the same part; by default the store itself
+   * @return an object that is equal for all keys of one shard; by default the store itself
    */
   default Object shardOf(StoreKey key) {
     return this;
   }
 
   /**
-   * Reads the generation of the server that has a key, which changes when it may have lost writes.
+   * Reads the generation of the server that holds a key. The generation changes whenever the server
+   * may have lost writes.
    *
-   * @param key which value
    * @param allShards whether to combine the generations of all shards instead
-   * @return by default {@link Generation#UNKNOWN}
+   * @return the generation; by default {@link Generation#UNKNOWN}
    */
   default CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
     return CompletableFuture.completedFuture(Generation.UNKNOWN);
   }
 
   /**
-   * Records and reads the times of recent invalidations, in order and atomically. What the log has
-   * lost or forgotten counts as a change of every subject.
+   * Records and reads the times of recent invalidations. The store executes the requests in order,
+   * as one atomic step. If the log has lost or dropped entries, it must treat them as changes to
+   * every subject.
    *
-   * @param key the log's key, as it is stored
-   * @param requests at least one
-   * @return the server's time, followed for each request by the time after which no other writer
-   *     has recorded its subject, in microseconds; empty if the store keeps no log, as by default
+   * <p>The reply starts with the server's current time. One more time follows for each request: no
+   * other writer has recorded a change to the request's subject after that time.
+   *
+   * @param key the full key of the log
+   * @param requests at least one request
+   * @return the times in microseconds, or an empty list if the store keeps no log, which is the
+   *     default
    */
   default CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
     return CompletableFuture.completedFuture(List.of());
@@ -271,68 +284,68 @@ public interface FillStore {
    * Returns how long the shard of a key has made no progress on this process's commands. A command
    * does not time out while it is queued behind others that are making progress.
    *
-   * @param key which value
-   * @return nanoseconds; by default {@link Long#MAX_VALUE}, so that each command is timed on its
-   *     own
+   * @return the time in nanoseconds; by default {@link Long#MAX_VALUE}, so that each command is
+   *     timed on its own
    */
   default long silentNanos(StoreKey key) {
     return Long.MAX_VALUE;
   }
 
   /**
-   * Estimates the store's clock, without a round trip.
+   * Estimates the current time on the store's clock, without a round trip.
    *
-   * @param key which value (a sharded store has a clock per shard)
-   * @return milliseconds since 1970 by the store's clock
+   * @param key selects the shard, because each shard has its own clock
+   * @return milliseconds since 1970
    */
   long nowMillis(StoreKey key);
 
   /**
-   * Estimates the store's clock from below, without a round trip: by what the store has said, it is
-   * no earlier.
+   * Returns a lower bound for the current time on the store's clock, without a round trip. The
+   * store's replies so far show that its clock has reached at least this time.
    *
-   * @param key which value (a sharded store has a clock per shard)
-   * @return milliseconds since 1970 by the store's clock, or a little less
+   * @param key selects the shard, because each shard has its own clock
+   * @return milliseconds since 1970, possibly a little behind the store's clock
    */
   long earliestMillis(StoreKey key);
 
   /**
-   * Frees connections and threads of the store. Operations in flight may complete exceptionally or
-   * never. Idempotent.
+   * Closes the connections and threads of the store. Operations in progress may fail or never
+   * complete. Calling it again has no effect.
    */
   void close();
 
   /**
-   * Checks that a cache could read, lease and store a key, without changing any cached value.
-   * Called once when a cache is built.
+   * Checks that a cache could read a key, acquire its lease and store it, without changing any
+   * cached value. Paddock calls it once for each cache that is built. The default always succeeds.
    *
    * @param key an unused key with the cache's prefix
-   * @return fails with a {@link dev.paddock.StoreException} that names the cause; by default
-   *     succeeds
+   * @return a stage that, if the check fails, completes with a {@link dev.paddock.StoreException}
+   *     that names the cause
    */
   default CompletionStage<Void> probe(StoreKey key) {
     return CompletableFuture.allOf();
   }
 
   /**
-   * Returns the operations that detect lost markers. A store without them must keep each marker for
-   * its whole TTL, and caches with tags then limit the TTL of their values to half of that.
+   * Returns the operations that let a cache detect a lost marker, which is the record of an
+   * invalidation timestamp. A store without them must keep each marker for its whole TTL. Caches
+   * with tags then limit the TTL of their values to half of the marker's.
    *
-   * @return the operations; by default null
+   * @return the operations, or null if the store has none, which is the default
    */
   default @Nullable MarkerStore markers() {
     return null;
   }
 
   /**
-   * Lists some of the keys that match a pattern, on any shard. Only the {@link #adopted} view needs
-   * it. A whole scan finds each key that exists throughout, possibly more than once.
+   * Returns the next page of the keys that match a pattern, across all shards. A complete scan
+   * finds every key that exists from its start to its end, possibly more than once. Only the {@link
+   * #adopted} view needs this method, and the default returns a failed stage.
    *
    * @param pattern a Redis glob pattern
-   * @param leased whether to list the keys that have a lease record instead of those with a value.
-   *     Those may include keys that do not match
-   * @param cursor null for the first step
-   * @return the step; by default it fails
+   * @param leased whether to list the keys that have a lease record instead of those that have a
+   *     value. The page may then include keys that do not match.
+   * @param cursor {@link KeyPage#next()} of the previous page, or null for the first page
    */
   default CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
     return CompletableFuture.failedFuture(
@@ -340,11 +353,12 @@ public interface FillStore {
   }
 
   /**
-   * Returns a view of this store for {@link dev.paddock.CacheAside}. It shares the connection, and
-   * keeps an application's own bytes at the application's own keys. Only the Redis stores have one.
+   * Returns a view of this store for {@link dev.paddock.CacheAside}. The view shares the store's
+   * connection, and stores an application's values without changing their keys or bytes. Only the
+   * Redis stores have one.
    *
    * @return the same view for every call
-   * @throws UnsupportedOperationException by default
+   * @throws UnsupportedOperationException if the store has no such view, which is the default
    */
   default FillStore adopted() {
     throw new UnsupportedOperationException(

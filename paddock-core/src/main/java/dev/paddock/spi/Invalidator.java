@@ -8,40 +8,65 @@ import dev.paddock.Cache;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Separates describing an invalidation from sending it, for integrations that store it in between,
- * such as a transactional outbox. Not meant to be implemented by applications.
+ * Creates invalidations that can be saved and sent later, for integrations such as a transactional
+ * outbox. Get one from {@link dev.paddock.Paddock#invalidator()}. Applications should not implement
+ * this interface.
  *
- * <p>Thread-safe and non-blocking. Stages may complete on a thread of the store. Describing checks
- * its arguments as the method of {@link Cache} does, and rejects a cache of another Paddock.
+ * <pre>{@code
+ * Invalidator invalidator = paddock.invalidator();
+ * Invalidation invalidation = invalidator.ofKey(titles, 42L);
+ * table.insert(invalidation); // in the transaction that changes the title
+ *
+ * // after the commit, in any process that uses the same store
+ * invalidator.send(invalidation).thenRunAsync(() -> table.delete(invalidation), executor);
+ * }</pre>
+ *
+ * <p><b>Errors.</b> {@link #ofKey}, {@link #ofTag} and {@link #ofAll} check their arguments like
+ * the corresponding methods of {@link Cache}. They throw {@link IllegalArgumentException} if the
+ * cache belongs to another {@code Paddock}.
+ *
+ * <p><b>Threads.</b> An invalidator is thread-safe and never blocks. Its stages may complete on one
+ * of the store's threads.
  */
 public interface Invalidator {
-  /** Describes {@link Cache#invalidate}. */
+  /** Creates the invalidation that {@link Cache#invalidate} would send, without sending it. */
   <K> Invalidation ofKey(Cache<K, ?> cache, K key);
 
-  /** Describes {@link Cache#invalidateTag}. */
+  /** Creates the invalidation that {@link Cache#invalidateTag} would send, without sending it. */
   Invalidation ofTag(Cache<?, ?> cache, String tag);
 
-  /** Describes {@link Cache#clear}. */
+  /** Creates the invalidation that {@link Cache#clear} would send, without sending it. */
   Invalidation ofAll(Cache<?, ?> cache);
 
-  /** Sends an invalidation. Succeeds only if the store has confirmed it, never for a queued one. */
+  /**
+   * Sends an invalidation to the store. The stage succeeds only if the store has confirmed it. An
+   * invalidation that was merely queued for a retry does not count as a success.
+   */
   CompletionStage<?> send(Invalidation invalidation);
 
   /**
-   * Reads the generation of the server that an invalidation goes to, or a combination of those of
-   * all shards. An invalidation sent afterwards stays in effect while the generation is unchanged.
+   * Reads the generation of the server that an invalidation would go to. Use it to find out whether
+   * a restart or failover may have lost the invalidation. If you read the generation before you
+   * send the invalidation, it stays in effect for as long as the generation is unchanged.
+   *
+   * @param allShards whether to combine the generations of all shards instead
    */
   CompletionStage<Generation> generation(Invalidation invalidation, boolean allShards);
 
-  /** Returns the current or an earlier generation of that server, usually without a round trip. */
+  /**
+   * Like {@link #generation} for one server, but usually needs no round trip. The result may
+   * therefore be an earlier generation than the current one.
+   */
   CompletionStage<Generation> recentGeneration(Invalidation invalidation);
 
   /**
-   * Replays the queued invalidations of all caches now, and again after the writes in progress.
-   * Completes when those attempts have ended, whether or not they succeeded.
+   * Retries the queued invalidations of all caches immediately, and again when the writes in
+   * progress have ended.
+   *
+   * @return a stage that completes when those attempts have ended, whether or not they succeeded
    */
   CompletionStage<?> flush();
 
-  /** Returns the Paddock's environment, which the caller must not close. */
+  /** Returns the environment of the {@code Paddock}. The caller must not close it. */
   Environment environment();
 }

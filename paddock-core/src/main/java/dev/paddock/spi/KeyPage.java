@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of {@link FillStore#scan}.
+ * One page of the results of {@link FillStore#scan}.
  *
  * @param keys the keys that were found, without their {@link StoreKey#space() space}; may be empty
- * @param next the cursor of the next step, or null after the last
+ * @param next the cursor for the next page, or null if this is the last one
  */
 public record KeyPage(List<byte[]> keys, @Nullable String next) {}

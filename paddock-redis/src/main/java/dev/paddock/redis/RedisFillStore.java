@@ -46,21 +46,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link FillStore} over any {@link RedisTransport}: a value key and, around loads and
- * invalidations, a lease record for each value, changed by Lua scripts.
+ * A {@link FillStore} that keeps values in Redis, through any {@link RedisTransport}. Each value
+ * has one key, and also a lease record around the time of a load or invalidation. Lua scripts
+ * change both.
  *
- * <p>Each operation is one command, atomic on the server that has the key. What is read from
- * replicas, lost by a failover, or evicted is outside its guarantees; {@code
- * docs/internals/protocol.md} states them.
+ * <p><b>Consistency.</b> Each operation is one command, which is atomic on the server that holds
+ * the key. The guarantees in {@code docs/internals/protocol.md} do not cover reads from replicas,
+ * or data that is evicted or lost in a failover.
  *
- * <p>Thread-safe; nothing but {@link #open} blocks, and {@link #readHere} where the transport does.
- * Stages complete on the transport's threads. The store owns the transport and closes it. While it
- * is used it keeps one timer, by which it asks servers for their time that have not told it
- * otherwise; at rest it keeps none.
+ * <p><b>Threads.</b> This class is thread-safe. Only {@link #open} blocks, as does {@link
+ * #readHere} on a blocking transport. Stages complete on the transport's threads. The store owns
+ * the transport and closes it.
  *
- * <p>When the server is slow or gone, stages complete late, exceptionally, or never, as the
- * transport has it. Server clocks are estimated over the monotonic clock, so neither this process's
- * wall clock nor a step of it matters; a step of a server's clock is noticed with the next reply.
+ * <p><b>Outages.</b> If the server is slow or down, a stage may complete late, fail or never
+ * complete, depending on the transport.
+ *
+ * <p><b>Clocks.</b> The store estimates each server's time with the monotonic clock, so this
+ * process's wall clock does not matter, even if it jumps. If a server's clock jumps, the store
+ * notices with the next reply. While it is in use, the store runs one timer, which asks for the
+ * time of any server whose replies have not included it. An idle store has no timer.
  */
 public final class RedisFillStore implements FillStore {
   static final ScriptText PERMITS =
@@ -106,15 +110,13 @@ public final class RedisFillStore implements FillStore {
   }
 
   /**
-   * Opens a store: asks the server for its time, and waits for the answer no longer than the
-   * connect time-out.
+   * Opens a store, and waits up to the connect timeout for the server to report its time.
    *
-   * @param transport the connection, which the store then owns and closes, also when this fails
-   * @param environment clocks and timers, which the store does not close
-   * @param options time-outs
-   * @return the store
-   * @throws StoreException if the server does not answer in time or answers with an error
-   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag is
+   * @param transport the connection; it is closed with the store, or if opening fails
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
+   * @throws StoreException if the server does not reply in time, or replies with an error
+   * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
    */
   public static RedisFillStore open(
@@ -124,13 +126,13 @@ public final class RedisFillStore implements FillStore {
   }
 
   /**
-   * Opens a store without blocking: for threads that must not wait, and for virtual time.
+   * Opens a store without blocking. Use it on threads that must not wait, and in virtual time.
    *
-   * @param transport the connection, which the store then owns and closes, also when this fails
-   * @param environment clocks and timers, which the store does not close
-   * @param options time-outs
-   * @return the store; completes exceptionally with a {@link StoreException} if the server does not
-   *     answer within the connect time-out, or answers with an error
+   * @param transport the connection; it is closed with the store, or if opening fails
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
+   * @return the store, or a stage that fails with a {@link StoreException} if the server does not
+   *     reply within the connect timeout, or replies with an error
    */
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {

@@ -32,24 +32,27 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Leases on one Redis primary (or one shard of a cluster for each lease): for efficiency, where a
- * rare second holder only wastes work, or where the resource compares fencing tokens.
+ * A lock store on one Redis primary, or on one cluster shard for each lock. Use it if a rare second
+ * holder only wastes work, or if the protected resource checks fencing tokens.
  *
- * <p>Granted, extended and released by one script each. While the primary keeps its data, two
- * leases of a name never overlap within their validity. A failover to a replica that had not heard
- * of a lease, an eviction and a flush lose it, and a second holder can appear. Its token is greater
- * than every token that its own store has seen, and at least the server's time in microseconds. So
- * tokens keep growing unless the new holder never saw the old token and the new primary's clock is
- * further behind than the failover took.
+ * <p><b>Mutual exclusion.</b> Granting, extending and releasing a lease each take one script. As
+ * long as the primary keeps its data, two leases of one lock are never valid at the same time. An
+ * eviction, a flush or a failover to a replica that has not received the lease loses it, and a
+ * second holder can then appear.
  *
- * <p>Validity is the lease time less one per cent and 2 ms, for clocks that run at different rates
- * and for the server's resolution of a millisecond (as in Redis' description of Redlock, <a
+ * <p><b>Tokens.</b> A new holder's token is greater than every token that its own store has seen,
+ * and at least the server's time in microseconds. Tokens therefore keep growing, unless the new
+ * holder never saw the old token and the new primary's clock is behind by more than the failover
+ * took.
+ *
+ * <p><b>Validity.</b> A lease is valid for its duration minus 1% and 2 ms. This allows for clock
+ * drift and for the server's resolution of one millisecond, as in <a
  * href="https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Distributed Locks
- * with Redis</a>).
+ * with Redis</a>.
  *
- * <p>Thread-safe; nothing but {@link #open} blocks. The store owns the transport and closes it.
- * When the server is slow or gone, stages complete late, exceptionally, or never, as the transport
- * has it.
+ * <p>This class is thread-safe, and only {@link #open} blocks. The store owns the transport and
+ * closes it. If the server is slow or down, a stage may complete late, fail or never complete,
+ * depending on the transport.
  */
 public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
@@ -90,16 +93,14 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Opens a store: asks the server for its time, and waits for the answer no longer than the
-   * connect time-out.
+   * Opens a store, and waits up to the connect timeout for the server to report its time.
    *
-   * @param transport the connection, which the store then owns and closes, also when this fails
-   * @param environment clocks and timers, which the store does not close
-   * @param options time-outs
-   * @return the store
-   * @throws StoreException if the server does not answer in time or answers with an error
+   * @param transport the connection; it is closed with the store, or if opening fails
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
+   * @throws StoreException if the server does not reply in time, or replies with an error
    * @throws dev.paddock.PaddockInterruptedException if the thread is interrupted while it waits;
-   *     its flag is set
+   *     its flag stays set
    */
   public static RedisLeaseStore open(
       RedisTransport transport, Environment environment, StoreOptions options) {
@@ -107,24 +108,23 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Opens a store that grants and extends a lease only when replicas have acknowledged it, by WAIT.
-   * They are given half of a command time-out; a lease that too few have acknowledged is given
-   * back, and the attempt is a failure. Other commands of the same connection wait meanwhile.
+   * Opens a store that grants or extends a lease only after replicas have acknowledged it. The
+   * store sends WAIT for up to half a command timeout, which delays other commands on the same
+   * connection. If too few replicas acknowledge, the lease is given back and the attempt fails.
    *
-   * <p>This makes it less likely that a failover loses a lease, not impossible: the replica that is
-   * promoted may be one that had not acknowledged, and one that had may lose it by a restart.
-   * Asking all replicas and keeping {@code min-replicas-to-write} on the server comes closest.
+   * <p>A failover is then less likely to lose a lease, but it still can. The promoted replica may
+   * be one that did not acknowledge the lease, or one that lost it in a restart. For the best
+   * protection, wait for all replicas and set {@code min-replicas-to-write} on the server.
    *
-   * @param transport the connection, which the store then owns and closes, also when this fails
-   * @param environment clocks and timers, which the store does not close
-   * @param options time-outs
+   * @param transport the connection; it is closed with the store, or if opening fails
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
    * @param replicas how many replicas have to acknowledge; 0 for none
-   * @return the store
-   * @throws IllegalArgumentException if the number is negative, or the transport can't wait for
-   *     replicas: a cluster's can't
-   * @throws StoreException if the server does not answer in time or answers with an error
+   * @throws IllegalArgumentException if the number is negative, or the transport cannot wait for
+   *     replicas, as on a cluster
+   * @throws StoreException if the server does not reply in time, or replies with an error
    * @throws dev.paddock.PaddockInterruptedException if the thread is interrupted while it waits;
-   *     its flag is set
+   *     its flag stays set
    */
   public static RedisLeaseStore open(
       RedisTransport transport, Environment environment, StoreOptions options, int replicas) {
@@ -143,13 +143,13 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   }
 
   /**
-   * Opens a store without blocking: for threads that must not wait, and for virtual time.
+   * Opens a store without blocking. Use it on threads that must not wait, and in virtual time.
    *
-   * @param transport the connection, which the store then owns and closes, also when this fails
-   * @param environment clocks and timers, which the store does not close
-   * @param options time-outs
-   * @return the store; completes exceptionally with a {@link StoreException} if the server does not
-   *     answer within the connect time-out, or answers with an error
+   * @param transport the connection; it is closed with the store, or if opening fails
+   * @param environment supplies clocks and timers; it is not closed
+   * @param options the timeouts
+   * @return the store, or a stage that fails with a {@link StoreException} if the server does not
+   *     reply within the connect timeout, or replies with an error
    */
   public static CompletionStage<RedisLeaseStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {
@@ -182,13 +182,13 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return LEASE_TIME_MAX;
   }
 
-  /** One connection leads to the server of a lease. */
+  /** Returns true, because all commands for a lock use the same connection. */
   @Override
   public boolean inOrder() {
     return true;
   }
 
-  /** Not with acknowledgements: a release must not wait for replicas. */
+  /** Returns false if the store waits for replicas, because a release must not wait for them. */
   @Override
   public boolean handsOver() {
     return acks == 0;

@@ -12,10 +12,10 @@ public final class RedisReplyException extends RuntimeException {
   private static final String ARGUMENTS = ", with args beginning with";
 
   /**
-   * Makes an exception. Its message is the server's, which tells no password; where the server
-   * quotes arguments they are left out.
+   * Creates an exception with the server's message, which contains no password. If the server
+   * quotes the arguments of the command, they are removed.
    *
-   * @param message the server's answer, code first
+   * @param message the server's error reply, starting with its error code
    */
   public RedisReplyException(String message) {
     super(withoutArguments(message));

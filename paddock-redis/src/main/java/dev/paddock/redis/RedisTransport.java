@@ -14,13 +14,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The few things a Redis client has to be able to do. Retrying, decoding and knowing the scripts
- * are not among them.
+ * Connects Paddock's Redis stores to a client library. Implement it to use a client other than
+ * Lettuce or Jedis. A transport only sends commands. Paddock supplies the scripts, decodes the
+ * replies and handles retries.
  *
- * <p>Nothing blocks but {@link #getHere}. A stage completes exceptionally with a {@link
- * RedisReplyException} when the server answered with an error, and with a {@link
- * dev.paddock.StoreException} when there was no answer; never with an exception of the client
- * library. A stage may never complete. Thread-safe.
+ * <p><b>Errors.</b> A stage fails with a {@link RedisReplyException} if the server replied with an
+ * error, and with a {@link dev.paddock.StoreException} if there was no reply. It must never fail
+ * with an exception of the client library. A stage is allowed to stay incomplete forever.
+ *
+ * <p><b>Threads.</b> Implementations must be thread-safe, and only {@link #getHere} may block.
  */
 public interface RedisTransport {
 
@@ -33,13 +35,11 @@ public interface RedisTransport {
   CompletionStage<byte @Nullable []> get(byte[] key);
 
   /**
-   * Reads several values, by MGET where one can name all the keys: on a cluster, one for the keys
-   * of a slot. MGET tells nothing of a key of another type, which is null then; GET may answer with
-   * an error.
+   * Reads several keys, with MGET where possible. On a cluster, that takes one MGET for each slot.
+   * If a key has another Redis type, MGET returns null for it, whereas GET may reply with an error.
+   * The default calls {@link #get} for each key.
    *
-   * @param keys the keys
-   * @return the values, in the order of the keys, each null if there is none; by default a {@link
-   *     #get} of each
+   * @return one stage for each key, in the same order, with null for a missing value
    */
   default List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
     List<CompletionStage<byte @Nullable []>> all = new ArrayList<>(keys.size());
@@ -50,11 +50,11 @@ public interface RedisTransport {
   }
 
   /**
-   * Takes the reply of an MGET apart.
+   * Splits the reply to an MGET into one stage for each key. All stages fail if the reply fails or
+   * has the wrong number of values.
    *
-   * @param reply the values, each null if there is none
-   * @param keys how many keys were named
-   * @return a stage for each of them; all fail as the reply does, or if it has not as many values
+   * @param reply the values, with null for a missing one
+   * @param keys the number of keys in the command
    */
   static List<CompletionStage<byte @Nullable []>> each(
       CompletionStage<List<byte @Nullable []>> reply, int keys) {
@@ -82,37 +82,34 @@ public interface RedisTransport {
   }
 
   /**
-   * Sends GET on a thread that has nothing to do until the reply is there. May block, for no longer
-   * than a command time-out, and then returns a stage that is complete. By default {@link #get}.
+   * Like {@link #get}, but may block the calling thread, which would have to wait for the reply
+   * anyway. An implementation that blocks must return a completed stage within one command timeout.
+   * The default calls {@code get}.
    *
-   * @param key the key
-   * @return the value; null if there is none
+   * @return the value, or null if there is none
    */
   default CompletionStage<byte @Nullable []> getHere(byte[] key) {
     return get(key);
   }
 
   /**
-   * Sends EVALSHA. The reply is a bulk string, which counts as a list of one, or an array of them.
+   * Sends EVALSHA.
    *
-   * <p>On a cluster, a transport may give a script of two keys the second one as the last argument
-   * instead, if the node that has the slot has sent it to another by ASK, and that one answered
-   * TRYAGAIN to both keys.
+   * <p>While a cluster slot is migrating, its node may redirect a script with ASK, and the new node
+   * may reply TRYAGAIN because the script has two keys. In that case, the transport may send the
+   * script again with the second key as its last argument instead.
    *
-   * @param sha1 40 hexadecimal digits
-   * @param keys the keys, all of one slot
-   * @param args the arguments
-   * @return the reply
+   * @param sha1 the hash of the script, as 40 hexadecimal digits
+   * @param keys the keys, which all belong to one slot
+   * @return the bulk strings of an array reply, or a list of one if the reply is a bulk string
    */
   CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args);
 
   /**
-   * Sends EVAL. The reply is a bulk string, which counts as a list of one, or an array of them.
+   * Sends EVAL.
    *
-   * @param script the script
-   * @param keys the keys, all of one slot
-   * @param args the arguments
-   * @return the reply
+   * @param keys the keys, which all belong to one slot
+   * @return the bulk strings of an array reply, or a list of one if the reply is a bulk string
    */
   CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args);
 
@@ -125,10 +122,10 @@ public interface RedisTransport {
   CompletionStage<Long> timeMicros(byte[] key);
 
   /**
-   * Names the server that has the key, as far as is known: clocks are kept apart by it.
+   * Identifies the server that holds a key, as far as the transport knows. Paddock uses it to track
+   * each server's clock separately.
    *
-   * @param key the key
-   * @return equal for keys of the same server
+   * @return an object that is equal for all keys of one server
    */
   Object nodeOf(byte[] key);
 
@@ -146,35 +143,31 @@ public interface RedisTransport {
   }
 
   /**
-   * Tells whether hints go through sharded channels (SPUBLISH and SSUBSCRIBE).
+   * Returns whether notifications use sharded channels (SPUBLISH and SSUBSCRIBE).
    *
    * @return true for a cluster of version 7 or later
    */
   boolean shardedChannels();
 
   /**
-   * Subscribes to a channel on the one connection that serves all subscriptions.
+   * Subscribes to a channel. All subscriptions share one connection.
    *
-   * @param channel the channel
-   * @param onMessage takes each message, and an empty one where some may have been missed; does not
-   *     block or throw
-   * @return the subscription
+   * @param onMessage receives each message, and an empty array whenever messages may have been
+   *     missed; does not block or throw
    */
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage);
 
   /**
-   * Subscribes to a channel of plain messages (PUBLISH), whichever server of a cluster sends them.
+   * Subscribes to an unsharded channel (PUBLISH), on which any server of a cluster may publish. The
+   * default calls {@link #subscribe}, which is correct unless the transport uses sharded channels.
    *
-   * @param channel the channel
-   * @param onMessage takes each message, and an empty one where some may have been missed; does not
-   *     block or throw
-   * @return the subscription; by default as {@link #subscribe} makes it, which is right where
-   *     channels are not sharded
+   * @param onMessage receives each message, and an empty array whenever messages may have been
+   *     missed; does not block or throw
    */
   default HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
     return subscribe(channel, onMessage);
   }
 
-  /** Frees connections and threads. Idempotent. */
+  /** Closes the connections and threads of the transport. Calling it again has no effect. */
   void close();
 }

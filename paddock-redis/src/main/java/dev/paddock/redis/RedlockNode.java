@@ -7,10 +7,10 @@ package dev.paddock.redis;
 import static java.util.Objects.requireNonNull;
 
 /**
- * One of the independent servers of a {@link RedlockLeaseStore}. Immutable.
+ * One of the independent servers of a {@link RedlockLeaseStore}. Instances are immutable.
  *
- * @param address how the configuration names the server: all clients must use the same names, and
- *     messages show it. No password
+ * @param address the name of the server, which must be the same in all clients. It appears in
+ *     messages, so it must not contain a password.
  * @param transport the connection; the store owns and closes it
  */
 public record RedlockNode(String address, RedisTransport transport) {

@@ -7,20 +7,20 @@ package dev.paddock.redis;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What a {@link RedisTransport} can do in addition that keeps one connection to one server: wait
- * until replicas have what was written over that connection.
+ * An optional ability of a {@link RedisTransport}: waiting until replicas have received its writes.
+ * It is for transports that keep one connection to one server.
  */
 public interface ReplicaAcks {
   /**
-   * Sends WAIT. Commands of the same connection that come after it are answered after it.
+   * Sends WAIT. Later commands on the same connection get their replies only after it has ended.
    *
-   * <p>The answer says something about an earlier write only if {@link RedisTransport#nodeOf} is
-   * the same before that write and after the answer: a new connection has written nothing, which
-   * any replica acknowledges.
+   * <p>The result applies to an earlier write only if {@link RedisTransport#nodeOf} is the same
+   * before that write and after the reply. A new connection has no writes to wait for, so every
+   * replica would count as having acknowledged them.
    *
-   * @param replicas how many are to acknowledge; at least 1
+   * @param replicas the number of replicas to wait for; at least 1
    * @param millis how long to wait for them; at least 1
-   * @return how many have acknowledged by then
+   * @return the number of replicas that acknowledged in that time
    */
   CompletionStage<Long> awaitReplicas(int replicas, long millis);
 }

@@ -17,16 +17,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What lies where in Redis, for tools that look at it: whose key a key is, what a lease record of a
- * value says, which scripts are sent. Whoever decides by it what to load or to write goes past the
- * protocol: only the scripts of the stores judge and change what is there in one step.
+ * Parses Paddock's Redis keys and records and lists its scripts, for tools that inspect a server.
+ * Do not use it to decide what to load or write. That would bypass the protocol, because only the
+ * stores' scripts check and change the data atomically.
  *
- * <p>Stateless and thread-safe. {@code docs/internals/protocol.md} describes the form.
+ * <p>This class is stateless and thread-safe. {@code docs/internals/protocol.md} describes the
+ * stored format.
  *
  * @since 0.1.0
  */
 public final class StoredForm {
-  /** What all keys begin with that are not those of values. */
+  /** The prefix of all of Paddock's keys, except those of cached values. */
   public static final String KEYS = "pdk:";
 
   private static final Pattern LEASE =
@@ -45,21 +46,21 @@ public final class StoredForm {
   public enum Role {
     /** The lease record of a value, around loads and invalidations. Its name is the value's key. */
     FILL_LEASE(true),
-    /** A lease by name on one primary. */
+    /** A distributed lock on one primary. */
     LEASE(true),
-    /** The last token of a bucket of such leases. */
+    /** The last fencing token that was issued for a bucket of such locks. */
     LEASE_COUNTER(false),
     /** The last token that an application's key has accepted. */
     FENCE(false),
-    /** A barrier of a tag, or of all values of a cache. */
+    /** The invalidation timestamp of a tag or a whole cache. */
     BARRIER(true),
-    /** A lease by name on one of the servers of a Redlock. */
+    /** A distributed lock on one of the servers of a Redlock. */
     REDLOCK_LEASE(true),
     /** The counters of a server of a Redlock. */
     REDLOCK_COUNTERS(false),
-    /** What says whether a server of a Redlock may vote. */
+    /** The record that decides whether a server of a Redlock may vote. */
     REDLOCK_EPOCH(false),
-    /** None of Paddock's own keys. A value may be such a key. */
+    /** Any other key, including that of a cached value. */
     OTHER(false);
 
     private final boolean lasting;
@@ -69,10 +70,9 @@ public final class StoredForm {
     }
 
     /**
-     * Tells whether such a key always has a TTL.
+     * Returns whether such a key always has a TTL.
      *
-     * @return false for what must never go by itself, and for {@link #OTHER}, of which nothing is
-     *     known
+     * @return false for keys that must never expire, and for {@link #OTHER}, whose TTL is unknown
      */
     public boolean hasTimeToLive() {
       return !lasting;
@@ -80,11 +80,11 @@ public final class StoredForm {
   }
 
   /**
-   * A key by its parts.
+   * A parsed key.
    *
-   * @param role what it is for
-   * @param name the name of the lease, the key of the value, or what else it is of; empty if it is
-   *     of nothing by itself
+   * @param role what the key is for
+   * @param name what the key belongs to, such as the name of a lock or the key of a value; empty if
+   *     it belongs to nothing in particular
    */
   public record StoredKey(Role role, String name) {
     /** Checks the values. */
@@ -95,10 +95,9 @@ public final class StoredForm {
   }
 
   /**
-   * Takes a key apart.
+   * Parses a key, judging only by its spelling. Malformed UTF-8 in the name becomes U+FFFD.
    *
-   * @param key the whole key
-   * @return what it is for, by its form alone; bytes of the name that are not UTF-8 are U+FFFD
+   * @param key the full Redis key
    */
   public static StoredKey key(byte[] key) {
     String text = new String(key, UTF_8);
@@ -163,10 +162,10 @@ public final class StoredForm {
   }
 
   /**
-   * Counts the processes in the line of a lease on one primary: its field {@code q}.
+   * Counts the processes that are queued for a lock on one primary.
    *
-   * @param line the field; null if there is none
-   * @return how many wait; a line holds about a hundred at most
+   * @param line the field {@code q} of the lock's hash, or null if it has none
+   * @return the length of the queue, which holds at most about a hundred processes
    */
   public static int waiting(byte @Nullable [] line) {
     return line == null ? 0 : line.length / LeaseLine.PLACE;
@@ -175,15 +174,15 @@ public final class StoredForm {
   /**
    * The lease record of a value.
    *
-   * @param owner who loads; null after a release
-   * @param epoch 16 hexadecimal digits; null if there is none, and so no lease
-   * @param seq the number of the lease in the epoch
-   * @param deadlineMillis until when it lasts, milliseconds of the server's clock
-   * @param length for how long it was granted or extended last
-   * @param holdOffMillis until when nobody may load after an invalidation, by the server's clock; 0
-   *     for no such time
-   * @param awaited whether somebody waits for the load
-   * @param degradedOwner who has the one load beside the lease; null if nobody has
+   * @param owner the holder of the lease; null after a release
+   * @param epoch 16 hexadecimal digits; null if the record has no epoch, and therefore no lease
+   * @param seq the number of the lease within its epoch
+   * @param deadlineMillis when the lease expires, in milliseconds on the server's clock
+   * @param length the duration of the latest grant or extension
+   * @param holdOffMillis the time on the server's clock until which no lease is granted after an
+   *     invalidation; 0 if there is no hold-off
+   * @param awaited whether anyone is waiting for the load
+   * @param degradedOwner the owner of the one extra load that the lease allows, or null
    */
   public record FillLease(
       @Nullable String owner,
@@ -196,10 +195,11 @@ public final class StoredForm {
       @Nullable String degradedOwner) {
 
     /**
-     * Tells whether the lease keeps others from loading: it ends at once if the clock steps back.
+     * Returns whether the lease keeps others from loading, by the same rule as the scripts. A lease
+     * ends immediately if the clock jumps back. A failure backoff also counts as live, although its
+     * owner is null.
      *
-     * @param nowMillis the server's clock
-     * @return as the scripts judge it; true for a cool-down too, whose owner is null
+     * @param nowMillis the time on the server's clock
      */
     public boolean isLive(long nowMillis) {
       long left = deadlineMillis - nowMillis;
@@ -216,10 +216,10 @@ public final class StoredForm {
   private static final String NO_EPOCH = "0".repeat(16);
 
   /**
-   * Reads the lease record of a value.
+   * Parses the lease record of a value.
    *
-   * @param record what is stored under {@link #fillLeaseKey}
-   * @return the record; null if this is none, and so counts as no record
+   * @param record the bytes that are stored under {@link #fillLeaseKey}
+   * @return the record, or null if the bytes are malformed, which counts as having no record
    */
   public static @Nullable FillLease fillLease(byte[] record) {
     Matcher matcher = RECORD.matcher(new String(record, ISO_8859_1));
@@ -253,19 +253,19 @@ public final class StoredForm {
   public record ValueHead(boolean tagged, long loadStartMillis) {}
 
   /**
-   * Reads the beginning of what is stored under a key.
+   * Parses the header of a stored value.
    *
-   * @param head its first {@link #VALUE_HEAD} bytes
-   * @return what they say; null if no Paddock has written this
+   * @param head the first {@link #VALUE_HEAD} bytes of the value
+   * @return the header, or null if Paddock did not write the value
    */
   public static @Nullable ValueHead valueHead(byte[] head) {
     return EntryFormat.head(head);
   }
 
   /**
-   * Lists the scripts that stores send.
+   * Lists the scripts that the stores send.
    *
-   * @return the SHA-1 under which a server caches it, by the script's name
+   * @return a map from each script's name to the SHA-1 under which a server caches it
    */
   public static Map<String, String> scripts() {
     Map<String, String> all = new LinkedHashMap<>();
