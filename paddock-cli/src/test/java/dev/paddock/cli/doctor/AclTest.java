@@ -17,7 +17,7 @@ final class AclTest {
   @Test
   void docs_listTheRulesOfEveryFeature() throws IOException {
     List<String> lines =
-        Files.readString(Path.of("../docs/operations/redis-acl.md"))
+        Files.readString(Path.of("../docs/operations/redis.md"))
             .replace("\\|", "|")
             .lines()
             .toList();

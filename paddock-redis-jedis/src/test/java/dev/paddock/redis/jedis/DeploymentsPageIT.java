@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.RedisClient;
 
-/** The examples of docs/operations/deployment.md. */
+/** The examples of docs/operations/connections.md. */
 final class DeploymentsPageIT {
   private static List<AutoCloseable> named(String uri, RedisClient redisClient) {
     Paddock paddock = Paddock.newBuilder().store(JedisRedis.connect(uri)).build();

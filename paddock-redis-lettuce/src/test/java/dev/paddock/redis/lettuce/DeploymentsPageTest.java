@@ -13,7 +13,7 @@ import io.lettuce.core.ReadFrom;
 import io.lettuce.core.cluster.RedisClusterClient;
 import org.junit.jupiter.api.Test;
 
-/** The examples of docs/operations/deployment.md. */
+/** The examples of docs/operations/connections.md. */
 final class DeploymentsPageTest {
   static Paddock sentinel() {
     String uri = "redis-sentinel://app:secret@s1:26379,s2:26379,s3:26379/0#mymaster";

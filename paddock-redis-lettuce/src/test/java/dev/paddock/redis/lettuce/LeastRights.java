@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A cache user with fewer permissions than docs/operations/redis-acl.md grants, which must keep
+ * A cache user with fewer permissions than docs/operations/redis.md grants, which must keep
  * working.
  */
 final class LeastRights {
@@ -57,9 +57,9 @@ final class LeastRights {
     return "ACL SETUSER " + user + " on >" + PASSWORD + " " + KEYS + " resetchannels " + COMMANDS;
   }
 
-  /** The Redlock user of docs/operations/redis-acl.md. */
+  /** The Redlock user of docs/operations/redis.md. */
   static String redlockLine(String user) throws IOException {
-    return Files.readAllLines(Path.of("../docs/operations/redis-acl.md")).stream()
+    return Files.readAllLines(Path.of("../docs/operations/redis.md")).stream()
         .filter(row -> row.matches("\\| (common|redlock) .*"))
         .map(row -> row.replaceFirst(".*`(.+)` \\|", "$1"))
         .collect(

@@ -37,11 +37,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The ACL of docs/operations/redis-acl.md, with a Lettuce and a Jedis process sharing one
- * deployment.
+ * The ACL of docs/operations/redis.md, with a Lettuce and a Jedis process sharing one deployment.
  */
 final class RedisAclIT {
-  private static final Path PAGE = Path.of("../../docs/operations/redis-acl.md");
+  private static final Path PAGE = Path.of("../../docs/operations/redis.md");
   private static final Duration LONG = Duration.ofMinutes(1);
 
   @Test

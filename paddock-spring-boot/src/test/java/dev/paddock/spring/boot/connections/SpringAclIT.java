@@ -41,13 +41,13 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Every Spring front, as a Redis user with the ACL of docs/operations/redis-acl.md. */
+/** Every Spring front, as a Redis user with the ACL of docs/operations/redis.md. */
 @Tag("ci")
 final class SpringAclIT {
   /** This test runs in modules at different depths. */
   private static final Path PAGE =
       Stream.of("..", "../..")
-          .map(root -> Path.of(root, "docs/operations/redis-acl.md"))
+          .map(root -> Path.of(root, "docs/operations/redis.md"))
           .filter(Files::exists)
           .findFirst()
           .orElseThrow();
