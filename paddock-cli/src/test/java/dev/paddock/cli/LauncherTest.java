@@ -135,6 +135,20 @@ final class LauncherTest {
     assertThat(run("C", "test", "--help")).contains("Usage: ./paddock COMMAND");
   }
 
+  @Test
+  void help_withoutACommand_listsUsersCommandsApartFromMaintainers() throws Exception {
+    String[] parts = run("C", "help").split("Commands for working on Paddock itself:", -1);
+
+    assertThat(parts).hasSize(2);
+    for (String command : List.of("install", "demo", "lab", "doctor", "lease", "cache")) {
+      assertThat(parts[0]).contains("\n  " + command + " ");
+    }
+    for (String command : List.of("test", "benchmark", "simulate", "explore", "soak")) {
+      assertThat(parts[0]).doesNotContain("\n  " + command + " ");
+      assertThat(parts[1]).contains("\n  " + command + " ");
+    }
+  }
+
   private void installExplore(String maven) throws IOException {
     Files.createDirectories(home.resolve("build"));
     Files.copy(Path.of("../build/explore.sh"), home.resolve("build/explore.sh"));
