@@ -1,7 +1,8 @@
 // The panel of one of the two runs that the page compares: its settings, verdict and charts.
+import { captionOf } from './captions.js';
 import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
 import { h, present } from './dom.js';
-import { experimentOf, planText, reads } from './experiments.js';
+import { experimentOf, experiments, planText, reads } from './experiments.js';
 import { SettingsForm } from './form.js';
 import { RunModel, headline } from './model.js';
 import { topologiesOf } from './settings.js';
@@ -34,6 +35,28 @@ const labelOf = (name) => BARS[/** @type {keyof BARS} */ (name)] ?? SIGNS[/** @t
 /** @type {(name: string, title: string, keys: Node[], plot: Node) => HTMLElement} */
 const chart = (name, title, keys, plot) => h('div', { class: `chart ${name}-chart` }, h('h3', {}, title), h('p', { class: 'keys' }, ...keys), plot);
 
+/**
+ * Says what a run will show, in the place where its results will appear.
+ * @param {string} side "A" or "B"
+ * @param {string} outcome
+ * @param {boolean} loads false for the lock experiments, which have only a timeline
+ */
+function preview(side, outcome, loads) {
+  const parts = loads
+    ? [
+        'A timeline of each process shows who loads and who waits.',
+        'A chart counts the queries to the source, which stands in for your database.',
+        'Another chart shows how long the callers waited for their answers.',
+      ]
+    : ['A timeline shows who holds the lock and when each server fails.'];
+  return [
+    h('h3', {}, `What Run ${side} will show`),
+    h('p', { class: 'outcome' }, outcome),
+    h('p', {}, `The run uses real ${loads ? 'JVMs and a real Redis' : 'Redis servers'}, which the lab starts on this machine. The results appear here:`),
+    h('ul', {}, ...['A verdict says whether the run went as expected.', ...parts].map((part) => h('li', {}, part))),
+  ];
+}
+
 export class Side {
   /**
    * @param {string} name "a" or "b"
@@ -52,6 +75,7 @@ export class Side {
     this.form = page.readOnly ? null : new SettingsForm(name, this.change.bind(this), page.onRun);
     this.settingsElement = this.form?.element ?? h('p', { class: 'summary plan' });
     this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' }, page.readOnly ? '' : 'Not run yet.');
+    this.preview = h('div', { class: 'preview', hidden: page.readOnly });
     this.verdict = h('div', { class: 'verdict', hidden: true });
     this.lanesElement = h('div', {
       class: 'plot lanes',
@@ -86,6 +110,7 @@ export class Side {
       h('header', { class: 'side-head' }, h('h2', {}, h('span', { class: 'letter' }, upper), h('span', { class: 'name' })), this.status),
       this.summary,
       this.settingsElement,
+      this.preview,
       this.verdict,
       this.charts,
     );
@@ -112,6 +137,7 @@ export class Side {
     if (name === 'experiment') {
       // What is shown below the name belongs to it.
       this.model = null;
+      this.preview.hidden = false;
       this.verdict.hidden = true;
       this.charts.hidden = true;
       this.say('Not run yet.');
@@ -128,11 +154,10 @@ export class Side {
   /** Shows the current settings. */
   sync() {
     const s = this.settings;
-    const experiment = experimentOf(s);
+    const { setup, outcome } = captionOf(s, experiments);
     this.title.textContent = s.experiment;
-    // A free run of a bare lock has the workload of token-release, not that of the other strategies.
-    const { workload, workloadDescription } = s.experiment === 'free' && s.strategy === 'lock' ? experimentOf({ experiment: 'token-release' }) : experiment;
-    this.summary.textContent = workloadDescription ? `${experiment.summary}. ${workload}. ${workloadDescription}` : experiment.summary;
+    this.summary.textContent = setup;
+    this.preview.replaceChildren(...preview(this.name.toUpperCase(), outcome, reads(s)));
     if (this.form) this.form.show(s);
     else this.settingsElement.textContent = planText(s);
   }
@@ -140,6 +165,7 @@ export class Side {
   /** Clears the panel for a new run. */
   begin() {
     this.model = new RunModel({ ...this.settings }, reads(this.settings));
+    this.preview.hidden = false;
     this.verdict.hidden = true;
     this.charts.hidden = true;
     this.say('Queued.', 'busy');
@@ -192,12 +218,14 @@ export class Side {
             figure('Redis cmds', row.redisCommands ?? '?', 'redisCommands'),
           ),
     );
+    this.preview.hidden = true;
     this.verdict.hidden = false;
   }
 
   /** @param {{time: number, answer: number, models: RunModel[]}} max the ends of the axes, and the runs that share them */
   draw(max) {
     if (!this.model || !this.model.end) return;
+    this.preview.hidden = true;
     this.charts.hidden = false;
     this.lanes.show(this.model, max.time);
     const loads = present(this.model.loadList).length > 0;

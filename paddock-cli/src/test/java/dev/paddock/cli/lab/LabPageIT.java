@@ -83,6 +83,11 @@ final class LabPageIT {
         browser.evaluate("document.querySelector('" + selector + "')?.textContent"));
   }
 
+  private static boolean showsPreview() throws IOException, InterruptedException {
+    return Boolean.TRUE.equals(
+        browser.evaluate("document.querySelector('#side-a .preview').offsetHeight > 0"));
+  }
+
   private static long count(Map<?, ?> counts, String name) {
     return counts.get(name) instanceof Number number ? number.longValue() : 0;
   }
@@ -127,6 +132,7 @@ final class LabPageIT {
   /** What the page shows against what the engine told: verdict, figures and signs. */
   private static void assertPageShows(Run run) throws Exception {
     Map<?, ?> row = row(run);
+    assertThat(showsPreview()).isFalse();
     assertThat(text("#side-a .observed")).isEqualTo(row.get("observed"));
     assertThat(text("#side-a .expected")).isEqualTo("Expected: " + row.get("expected"));
     boolean slow =
@@ -244,7 +250,7 @@ final class LabPageIT {
       case "token-release" -> {
         assertThat(told(marks(run), "LockTaken")).isPositive();
         assertThat(text("#experiment-a optgroup[label^=Lock]")).isEqualTo("plain-deltoken-release");
-        assertThat(text("#side-a")).contains("different workload", "No cache");
+        assertThat(text("#side-a .summary")).contains("No cache", "only with each other");
       }
       case "recipe" -> assertThat(told(marks(run), "LoadBegan")).isEqualTo(1);
       case "failover" -> {
@@ -271,6 +277,18 @@ final class LabPageIT {
     assertThat(choice).contains("sa=" + run.plan().strategy());
     assertPageShows(run);
     assertFigures(run);
+  }
+
+  @ParameterizedTest
+  @MethodSource("experiments")
+  void page_beforeARun_saysWhatItWillShow(String experiment, String topology) throws Exception {
+    browser.open(server.uri() + "#a=" + experiment + "&ta=" + topology);
+    browser.awaitTrue("document.documentElement.dataset.state === 'ready'", LIMIT);
+
+    assertThat(text("#side-a .name")).isEqualTo(experiment);
+    assertThat(showsPreview()).isTrue();
+    assertThat(text("#side-a .summary")).matches("[A-Z0-9].*[.]");
+    assertThat(text("#side-a .outcome")).matches("[A-Z].*[.]");
   }
 
   @Test

@@ -1,0 +1,143 @@
+// What the page says about each experiment. The server's summaries are fragments for the demo's table.
+
+/**
+ * @typedef {object} Caption
+ * @property {string} setup what the experiment does
+ * @property {string} outcome what a run should show, whatever its sizes
+ */
+
+/** @type {Record<string, Caption>} */
+export const CAPTIONS = {
+  unprotected: {
+    setup: 'Nothing protects the cache, so each caller that misses queries the source itself.',
+    outcome: 'You should see a cache stampede, with about as many loads as there are callers.',
+  },
+  'in-process': {
+    setup: 'The callers in each process share one load, but the processes do not coordinate.',
+    outcome: 'You should see one load in each process.',
+  },
+  'check-then-set': {
+    setup: 'A hand-written lock is checked with EXISTS and then taken with SET.',
+    outcome: 'You should see more than one load, because several callers pass the check before any of them has set the lock.',
+  },
+  'setnx-then-expire': {
+    setup: 'A process takes a hand-written lock with SETNX, and is killed before it can send EXPIRE.',
+    outcome: 'The lock never expires, so no caller should get a value.',
+  },
+  recipe: {
+    setup: 'One caller loads under a correct hand-written lock (SET NX PX), while the others poll.',
+    outcome: 'You should see one load, because the lock lasts longer than the load does.',
+  },
+  'recipe-short-lock': {
+    setup: 'The hand-written lock is shorter than the load, and is released with a plain DEL.',
+    outcome: 'You should see more than one load, because the lock expires during the first.',
+  },
+  'plain-del': {
+    setup: 'Here, the lock expires during the load, and is then released with a plain DEL.',
+    outcome: 'You should see loads pile up, because each late DEL frees the lock of another holder.',
+  },
+  'token-release': {
+    setup: 'Here, the lock expires during the load, and a holder deletes it only if it still owns it.',
+    outcome: 'Loads still overlap, but at most one should start each time the lock expires.',
+  },
+  'paddock-wait': {
+    setup: 'Paddock lets one caller load the value, while the others wait for its result.',
+    outcome: 'You should see one load for all callers. Paddock renews its lease, the permission to load, until it ends.',
+  },
+  'paddock-stale': {
+    setup: 'Paddock serves the expired value while it loads a new one.',
+    outcome: 'You should see one load, and no caller should wait for it.',
+  },
+  'paddock-killed': {
+    setup: 'The process that is loading the key is killed while the others wait for it.',
+    outcome: 'You should see a second load start when the lease expires. It answers every surviving caller.',
+  },
+  'paddock-paused': {
+    setup: 'The process that is loading the key is paused until another has taken over, and then resumes.',
+    outcome: 'You should see two rounds. The late result is rejected when a newer value has been stored, and accepted when it arrives first.',
+  },
+  'paddock-invalidated': {
+    setup: 'The key is invalidated during its load, once with Paddock and once with hand-written caching that uses DEL.',
+    outcome: 'Paddock should reject the outdated result and load again, while the hand-written cache serves the old value.',
+  },
+  'paddock-churn': {
+    setup: 'The key is invalidated again and again, faster than it can be loaded.',
+    outcome: 'No result should be stored, and no caller that arrives after an invalidation should get a value from before it.',
+  },
+  'paddock-failing': {
+    setup: 'The source fails for a while, once with an empty cache and once with a stale value in it.',
+    outcome: 'Every caller should get the stale value or a clear error. Paddock pauses between loads, and serves fresh values once the source recovers.',
+  },
+  'paddock-migrated': {
+    setup: 'The cluster slot of the key moves to another master during the load.',
+    outcome: 'You should see one load for all callers, whose result is stored on the new master.',
+  },
+  'paddock-failover': {
+    setup: 'The Redis primary that holds the key is killed during the load, and a replica takes over.',
+    outcome: 'Every caller should get an answer. Each process runs one load at a time during the outage, and afterwards they all share one load again.',
+  },
+  failover: {
+    setup: 'The Redis primary dies before a lock has reached its replica, which then takes over.',
+    outcome: 'You should see two holders of one lock. A late write by the first is rejected where its fencing token is checked, and accepted where it is not.',
+  },
+  redlock: {
+    setup: 'Two of five Redlock servers die while a lock is held, and then a third one dies.',
+    outcome: 'Three servers should keep the lock alive and refuse other clients. With two left, nobody can acquire it.',
+  },
+  'early-refresh-control': {
+    setup: 'Paddock runs without early refresh, for comparison.',
+    outcome: 'You should see callers wait for one load each time the key expires.',
+  },
+  'early-refresh': {
+    setup: 'Paddock reloads the key in the background before it expires.',
+    outcome: 'You should see one load at a time. No read should miss, so nobody waits.',
+  },
+  'overload-control': {
+    setup: 'The callers read without Paddock, for comparison.',
+    outcome: 'The source should stay overloaded after the stall, so that every query times out.',
+  },
+  overload: {
+    setup: 'The callers read through Paddock’s CacheAside, with its default settings.',
+    outcome: 'The source should recover after the stall, and reads should succeed from then on.',
+  },
+  'cold-start-control': {
+    setup: 'This is the control, in which each process limits only its own loads.',
+    outcome: 'Together, the processes should run more concurrent loads than the limit.',
+  },
+  'cold-start': {
+    setup: 'Here, all processes share one load limit.',
+    outcome: 'The concurrent loads should stay within the limit, and every process should get a share.',
+  },
+  'cold-start-killed': {
+    setup: 'The first loads hang, and the process with the largest share of the limit is killed.',
+    outcome: 'The other processes should take over its share, without exceeding the limit.',
+  },
+  free: {
+    setup: 'Choose how the callers read one key, and which fault happens during its load.',
+    outcome: 'The run passes if one load serves every surviving caller and no value is too old. A fault may cost extra loads.',
+  },
+};
+
+/** @type {Caption} */
+const FREE_LOCK = {
+  setup: 'Choose how the lock is released, and which fault happens during a load.',
+  outcome: 'The run passes if no two loads overlap.',
+};
+
+/** Workloads whose description would only repeat the captions of their experiments. */
+const SELF_EXPLANATORY = ['Faults', 'Distributed locks'];
+
+/**
+ * Returns the caption for some settings, introduced by their workload.
+ * @param {{experiment: string, strategy: string}} settings
+ * @param {{name: string, workload: string, workloadDescription?: string}[]} experiments
+ * @returns {Caption}
+ */
+export function captionOf(settings, experiments) {
+  // A free run of a bare lock has the workload of token-release, not that of the other strategies.
+  const bareLock = settings.experiment === 'free' && settings.strategy === 'lock';
+  const { setup, outcome } = bareLock ? FREE_LOCK : CAPTIONS[settings.experiment];
+  const experiment = experiments.find((e) => e.name === (bareLock ? 'token-release' : settings.experiment));
+  if (!experiment?.workloadDescription || SELF_EXPLANATORY.includes(experiment.workload)) return { setup, outcome };
+  return { setup: `${experiment.workloadDescription} ${setup}`, outcome };
+}
