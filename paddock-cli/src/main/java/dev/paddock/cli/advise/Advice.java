@@ -279,7 +279,7 @@ final class Advice {
         lease(),
         "s",
         "min(max(2 x load p99, floor), cap), which Paddock computes itself:"
-            + " docs/guides/timeouts-and-fallbacks.md");
+            + " docs/reference/cache.md#adaptive-lease-duration");
     if (mode == Mode.NATIVE) {
       add(
           all,

@@ -239,7 +239,7 @@ public final class DoctorCommand implements Callable<Integer> {
         });
     if (result.reached()) {
       screen.println("");
-      screen.println("Minimal ACL (see docs/operations/redis-acl.md):");
+      screen.println("Minimal ACL (see docs/operations/redis.md#acl):");
       screen.println("  " + result.acl().command());
     }
     List<Finding> printed = sections.values().stream().flatMap(List::stream).toList();

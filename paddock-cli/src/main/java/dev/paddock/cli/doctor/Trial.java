@@ -61,7 +61,7 @@ final class Trial {
             check,
             "",
             String.valueOf(why),
-            "fix any finding above first; docs/operations/redis-acl.md lists what the server must allow"));
+            "fix any finding above first; docs/operations/redis.md#acl lists what the server must allow"));
   }
 
   <T> T await(CompletionStage<T> stage)

@@ -16,7 +16,7 @@ public final class InvalidPropertyFailureAnalyzer
         cause.getMessage(),
         "Fix the problem above, or change "
             + cause.property()
-            + ". Ranges and defaults are in docs/reference/configuration.md of Paddock.",
+            + ". Ranges and defaults are in docs/reference/properties.md of Paddock.",
         cause);
   }
 }
