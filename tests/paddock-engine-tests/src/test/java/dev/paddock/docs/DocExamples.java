@@ -279,38 +279,6 @@ final class DocExamples {
     return products;
   }
 
-  static Cache<String, Settings> nearCache(Paddock paddock) {
-    return paddock
-        .<String, Settings>cache("settings", JacksonCodec.of(Settings.class))
-        .timeToLive(Duration.ofMinutes(10))
-        .nearMaxEntries(10_000)
-        .nearTimeToLive(Duration.ofSeconds(5))
-        .build();
-  }
-
-  static Cache<Long, Post> coalesced(Paddock paddock, Database database) {
-    return paddock
-        .<Long, Post>cache("posts", JacksonCodec.of(Post.class))
-        .bulkLoader((missing, context) -> database.findPosts(missing))
-        .bulkWindow(Duration.ofMillis(2))
-        .build();
-  }
-
-  static Cache<Long, Post> tags(Paddock paddock, Database database) {
-    return paddock
-        .<Long, Post>cache("pages", JacksonCodec.of(Post.class))
-        .tagLag(Duration.ofSeconds(1))
-        .loader(
-            (id, context) -> {
-              Post post = database.findPost(id);
-              if (post != null) {
-                context.tags("author:" + post.author());
-              }
-              return post;
-            })
-        .build();
-  }
-
   static void changedAuthor(Cache<Long, Post> pages, String author) {
     pages.invalidateTag("author:" + author);
   }
