@@ -99,7 +99,8 @@ elseif found then
   end
 end
 local record = lease(text)
-if not v and deleted_early(record) then
+-- A value that the caller merely rejects is still there for the loads that are running.
+if not v and deleted_early(record) and not adopted_seq(record, digest) then
   -- The load that this record belongs to will be refused, so nobody should wait for it.
   record.epoch, record.owner, record.live = NO_EPOCH, NOBODY, false
 end
@@ -201,6 +202,9 @@ local next_record = record_of(owner .. ' ' .. epoch .. ' ' .. decimal(seq, 10),
 if (window and v) or reason == 'C' then
   next_record = with_field(next_record, EXPIRY.first,
     decimal(ttl_left < 0 and NO_EXPIRY or now + ttl_left, 16))
+elseif digest ~= '' and epoch == record.epoch and deleted_early(record) then
+  -- The earlier loads of this epoch must still notice a delete of the value.
+  next_record = with_field(next_record, EXPIRY.first, decimal(replaced_expiry(record), 16))
 end
 if tally > 0 then
   next_record = with_field(next_record, TALLY.first, decimal(tally, 16))

@@ -321,6 +321,23 @@ abstract class AdoptedFormContract {
     assertThat(text(read())).isEqualTo("hedge");
   }
 
+  @ParameterizedTest
+  @CsvSource({"false,STORED_LATE,second", "true,INVALIDATED,nil"})
+  void replacingALateValue_stopsRunningLoads_onlyIfItIsDeleted(
+      boolean deleted, FillOutcome outcome, String left) {
+    Load first = released(acquire());
+    Load second = released(acquire());
+    assertThat(fill(first, "first", Receipt.ALWAYS)).isEqualTo(FillOutcome.STORED_LATE);
+
+    assertThat(acquire(KEY, Mode.REPLACE_BROKEN, read()).reply.granted()).isTrue();
+    if (deleted) {
+      redis.command("DEL", NAME);
+    }
+
+    assertThat(fill(second, "second")).isEqualTo(outcome);
+    assertThat(redis.text("GET", NAME)).isEqualTo(left);
+  }
+
   private Load acquire(long note, long epoch, long seq) {
     String owner = "%032x".formatted(++owners);
     AcquireRequest request =

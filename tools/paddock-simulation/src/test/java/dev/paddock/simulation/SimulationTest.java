@@ -83,6 +83,7 @@ final class SimulationTest {
     "CLAIMS, 988702615043, eef4edd5, the replay of a put whose revocation fails is retried",
     "TRAFFIC, 306731371814, 1bf140f9, a waiter with a connection runs its own load under overload",
     "TRAFFIC, 333099880364, de41fe38, a transaction that stops waiting for a commit is no hedge",
+    "UPDATES, 52615638772, 5f6216a9, a transaction rejects a value that is stored after its miss",
     "UPDATES, 56, 6e84c196, a transaction that takes over a lease gets no other load's timeout",
   })
   void world_ofARegressionCase_keepsTheInvariants(
