@@ -515,7 +515,8 @@
             <goals>
               <goal>copy-resources</goal>
             </goals>
-            <phase>prepare-package</phase>
+            <!-- Before prepare-package, where the source jar skips a folder that is missing. -->
+            <phase>process-classes</phase>
             <configuration>
               <skip>${maven.deploy.skip}</skip>
               <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
