@@ -201,7 +201,8 @@ final class Settlement<K, V> {
     lease.release(ending, Limits.millisRoundedUp(coolDown));
     List<Call<K, V>> all = flight.finish();
     if (mode == FlightMode.REFRESH || !all.contains(sponsor) || table.fallbacks.hasStale(sponsor)) {
-      table.cache.events().refreshFailed(key, failure);
+      String type = FailureTypes.of(failure, false).names().get(0);
+      table.cache.events().refreshFailed(key, "a refresh failed with " + type, failure);
     }
     List<Call<K, V>> waiters = new ArrayList<>();
     for (Call<K, V> call : all) {

@@ -225,15 +225,8 @@ public final class CacheEvents {
   }
 
   /** A load failed, or timed out if {@code error} is null, and its caller will not see that. */
-  public void refreshFailed(StoreKey key, @Nullable Throwable error) {
-    problems.report(
-        cache,
-        Kind.REFRESH_FAILING,
-        key,
-        error == null
-            ? "a refresh exceeded maxLoadTime"
-            : "a refresh failed with " + error.getClass().getName(),
-        error);
+  public void refreshFailed(StoreKey key, String cause, @Nullable Throwable error) {
+    problems.report(cache, Kind.REFRESH_FAILING, key, cause, error);
   }
 
   public void subscribed(boolean active) {

@@ -16,6 +16,7 @@ import dev.paddock.engine.Fleet.Node;
 import dev.paddock.testkit.RequestFate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
@@ -147,6 +148,22 @@ final class ProblemsTest {
     a.get("k");
     fleet.advance(ofSeconds(1));
     assertRecovered(a);
+  }
+
+  @Test
+  void failingRefresh_inAWrapper_namesTheLoadersException() {
+    Node a = fleet.node("a", b -> b.serveStaleFor(ofHours(1)));
+    a.put("k", "old");
+    a.expire("k");
+    var answer =
+        a.cache.getAsync(
+            "k",
+            key -> {
+              throw new ExecutionException(new ArithmeticException());
+            });
+    fleet.advance(ofSeconds(1));
+    assertThat(answer).isCompletedWithValue("old");
+    assertProblem(a, Kind.REFRESH_FAILING, "failed with java.lang.ArithmeticException");
   }
 
   @Test
