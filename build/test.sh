@@ -16,7 +16,7 @@ other_lettuces=(6.6.0.RELEASE 7.9.0.RELEASE)
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
 # Their POMs set ci.groups accordingly.
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
-late_modules+=,tools/paddock-benchmarks,examples/trending-posts,tests/paddock-tutorial
+late_modules+=,tools/paddock-benchmarks,tests/paddock-tutorial,examples/trending-posts
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
 smoke_modules=paddock-spring-boot,tests/paddock-engine-tests
 smoke_tests='dev.paddock.engine.*Test,dev.paddock.leases.*Test,dev.paddock.jackson*.*Test'

@@ -148,7 +148,7 @@ final class TestCommandTest {
         .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
     String leftOut = mavenCalls("quick").get(0).replaceAll(".* -pl (\\S+) .*", "$1");
     assertThat(leftOut.replace("!", "").split(",", -1))
-        .hasSize(5)
+        .hasSize(6)
         .allSatisfy(
             module ->
                 assertThat(Path.of("..", module, "pom.xml"))
