@@ -6,8 +6,10 @@ package dev.paddock.internal.client;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.internal.claim.Writes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +51,8 @@ final class UncommittedLoad {
   /** Whether a rollback has to evict. It is all that the transaction keeps of this load. */
   private final AtomicBoolean mayStay = new AtomicBoolean(true);
 
-  private volatile CompletableFuture<?> pending = completedFuture(true);
+  /** Completes with whether the fill has led to an eviction that the caller has yet to await. */
+  private volatile CompletableFuture<Boolean> pending = completedFuture(false);
 
   private UncommittedLoad(AppKey<?> key, Grant grant, boolean evicted, boolean blocking) {
     this.key = key;
@@ -117,17 +120,22 @@ final class UncommittedLoad {
               ended(evicts, fill == Fill.FAILED);
               return fill;
             });
-    pending = acted;
+    pending = acted.thenCompose(fill -> overtaken);
     return acted;
   }
 
   /**
    * Lets a blocking caller wait for {@link #afterFill} even if its writes are in the background,
-   * because its next read and its rollback depend on that.
+   * because its next read and its rollback depend on that. It waits for the eviction of step 2 as
+   * well, so that other instances do not find the old row after the commit.
    */
   void await() {
-    if (blocking && (evicted || grant.isInDoubt())) {
-      pending.join();
+    if (blocking && (evicted || grant.isInDoubt()) && pending.join()) {
+      pending = completedFuture(false);
+      Writes.Pending eviction = Coordinator.of(key.engine()).writes().pending(key.engineKey());
+      if (eviction != null) {
+        eviction.settled().join();
+      }
     }
   }
 

@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library.Query;
 import dev.paddock.spring.boot.fixture.Templates;
+import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisServerProcess;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -68,16 +69,22 @@ final class UncommittedLoadsIT {
   private static final String NO_OWNER = "-".repeat(32);
 
   private final RedisServerProcess redis = RedisServerProcess.start();
+  private final FaultProxy link = FaultProxy.to(redis.port());
   private final List<Instance> started = new ArrayList<>();
 
   @AfterEach
   void stop() {
     started.forEach(Instance::close);
+    link.close();
     redis.close();
   }
 
   private Key start(Front front, String... properties) {
-    Instance app = front.kind.start(redis.port(), TestPropertyValues.of(properties)::applyTo);
+    return start(front, redis.port(), properties);
+  }
+
+  private Key start(Front front, int port, String... properties) {
+    Instance app = front.kind.start(port, TestPropertyValues.of(properties)::applyTo);
     started.add(app);
     Runnable evict = () -> app.library.evict("1");
     return switch (front) {
@@ -254,6 +261,49 @@ final class UncommittedLoadsIT {
         });
     awaitIdle();
     assertThat(key.read(() -> "new")).as("after the commit").isEqualTo("new");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LETTUCE,true,false",
+    "JEDIS,false,false",
+    "JEDIS,true,true",
+    "LETTUCE,true,true",
+    "SYNC,false,false",
+    "ASIDE,true,false"
+  })
+  void oldRowThatOvertookTheLoad_isGoneForOtherInstances_whenThePutWouldHaveReplacedIt(
+      Front front, boolean deletes, boolean transactionAware) {
+    Key here = start(front, link.port());
+    Key there = start(front);
+    Instance app = started.get(0);
+    app.context.getBean(RedisCacheManager.class).setTransactionAware(transactionAware);
+    String name = front == Front.ASIDE ? "1" : "books::1";
+    here.read(() -> "old");
+    awaitIdle();
+    Query own =
+        () -> {
+          later(() -> Instance.TRANSACTION.execute(status -> there.read(() -> "old"))).join();
+          assertThat(later(() -> there.read(() -> "missed")).join()).isEqualTo("old");
+          link.delayUp(Duration.ofMillis(100));
+          return "new";
+        };
+
+    Instance.TRANSACTION.executeWithoutResult(
+        status -> {
+          if (deletes) {
+            redis.console().command("DEL", name);
+          } else {
+            here.evict.run();
+          }
+          assertThat(here.read(own)).isEqualTo("new");
+          if (!transactionAware) {
+            assertThat(redis.console().command("EXISTS", name)).isEqualTo(0L);
+          }
+        });
+
+    assertThat(there.read(() -> "new")).isEqualTo("new");
+    link.heal();
   }
 
   private Object leaseKey() {
