@@ -171,11 +171,15 @@ final class ReplicaReadsIT {
   void replicaThatHangs_isPassedOver_andKeepsABoundedNumberOfCommands() throws Exception {
     LettuceTransport transport = transport();
     replica().pause();
+    // After the first timeout, reads go to the primary, so no timer may fire until all are sent.
+    CompletableFuture<Boolean> sent = new CompletableFuture<>();
+    environment.schedule(sent::join, 0);
     try {
       List<CompletableFuture<byte[]>> reads = new ArrayList<>();
       for (int i = 0; i < ReplicaReads.OPEN_MAX + 500; i++) {
         reads.add(transport.get(K).toCompletableFuture());
       }
+      sent.complete(true);
       assertThat(transport.openReads()).isEqualTo(ReplicaReads.OPEN_MAX);
       for (CompletableFuture<byte[]> read : reads) {
         assertThat(text(get(read))).isEqualTo("v");

@@ -55,6 +55,7 @@ final class ServerStatesIT {
     paddock =
         Paddock.newBuilder()
             .store(server.uri())
+            .connectTimeout(PATIENCE)
             .commandTimeout(Duration.ofSeconds(30))
             .listener(events::add)
             .build();
@@ -145,11 +146,12 @@ final class ServerStatesIT {
   void loadingServer_isNoMiss_andHeals() throws Exception {
     server.console().command("DEBUG", "POPULATE", "30000");
     server.console().command("CONFIG", "SET", "loading-process-events-interval-bytes", "1024");
-    server.console().command("CONFIG", "SET", "key-load-delay", "200");
+    server.console().command("CONFIG", "SET", "key-load-delay", "1000");
     RedisCommands reloading = server.connect();
     Future<?> reload = threads.submit(() -> reloading.command("DEBUG", "RELOAD"));
     until(() -> says("LOADING"));
     refusing("LOADING");
+    server.console().command("CONFIG", "SET", "key-load-delay", "0");
     // Its value was in the data set all the time: nothing was taken for a miss.
     assertThat(reload).succeedsWithin(Duration.ofSeconds(60));
     reloading.close();
