@@ -408,6 +408,10 @@ public final class LoadLimiter {
         length.incrementAndGet();
         permit.counted = length;
         permit.listener.accept(Outcome.QUEUED);
+        if (permit.released) {
+          // Its callers have left. The release runs after this loop, too late for the next load.
+          dequeue(permit);
+        }
       }
     }
   }

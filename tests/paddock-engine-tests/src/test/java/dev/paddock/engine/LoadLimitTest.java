@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +98,36 @@ final class LoadLimitTest extends LoadLimitSuite {
         .singleElement()
         .satisfies(answer -> assertThat(answer.error).hasMessageContaining("maxQueuedLoads"));
     assertThat(source.loads).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callerThatLeavesWhileRedisIsAsked_takesNoPlaceInTheQueue(boolean several) {
+    Node a = node("a", 1, builder -> builder.maxQueuedLoads(1));
+    var end = occupy(node("b", 1));
+    fleet.redis.setInterceptor(
+        request ->
+            request.runs("-- PERMITS:")
+                ? RequestFate.DELIVERED.delayed(ofMillis(1), ofMillis(400))
+                : RequestFate.DELIVERED);
+    // The second and the third call share the report that follows this one's.
+    var first = a.cache.getAsync("first", source.loader());
+    pass(10);
+    CompletableFuture<?> second =
+        several
+            ? a.cache.getAllAsync(List.of("m", "n"), bulk())
+            : a.cache.getAsync("second", source.loader());
+    pass(10);
+    Answer third = a.get("third");
+    pass(10);
+
+    first.cancel(false);
+    second.cancel(false);
+    pass(1000);
+    end.complete("x");
+    pass(3000);
+
+    assertThat(third.value()).isEqualTo("v1");
   }
 
   @Test
