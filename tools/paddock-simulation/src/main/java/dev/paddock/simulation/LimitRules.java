@@ -108,7 +108,10 @@ final class LimitRules {
             || sharing.mayBeOverloaded(call, call.answered - 1));
   }
 
-  /** Each queued load has a caller. One that leaves is noticed within a tenth of a second. */
+  /**
+   * Each queued load has a caller. One that leaves is noticed within a tenth of a second, counted
+   * from its miss if it has left during its read.
+   */
   private boolean mayHaveFoundQueueFull(TrafficCall call) {
     long now = call.answered;
     return limit.maxQueued()
@@ -117,7 +120,9 @@ final class LimitRules {
                 other.isNear(call)
                     && !other.equals(call)
                     && other.missed <= now
-                    && other.waitEnd() + (other.stayed() ? SLACK : SECOND / 10 + SLACK) >= now);
+                    && Math.max(other.missed, other.waitEnd())
+                            + (other.stayed() ? SLACK : SECOND / 10 + SLACK)
+                        >= now);
   }
 
   /** Whether the call's process has had a recent timeout that was not a rare one. */

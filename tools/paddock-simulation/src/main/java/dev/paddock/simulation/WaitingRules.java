@@ -82,7 +82,9 @@ final class WaitingRules {
       if (signalled || awaited.stream().anyMatch(this::isLost)) {
         lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
-        world.violate(Invariant.I26, call + " still waited after the results of " + awaited);
+        if (!hasUnconfirmedHedge(last)) {
+          world.violate(Invariant.I26, call + " still waited after the results of " + awaited);
+        }
       } else if (!isHedgedAsItEnds(call, last) && !hasLostHedge(last) && ++failures == 2) {
         world.violate(Invariant.I26, call + " still waited after a second failure: " + awaited);
       }
@@ -109,6 +111,13 @@ final class WaitingRules {
   private boolean hasLostHedge(TrafficCall load) {
     return key.others(load, load.released - SLACK, load.released)
         .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
+  }
+
+  /** The load that confirms a hedge's value invalidates the overdue one, and takes its waiters. */
+  private boolean hasUnconfirmedHedge(TrafficCall load) {
+    return key.others(load, load.loadStart, load.released)
+        .anyMatch(
+            hedge -> hedge.unconfirmed && hedge.released <= load.released && mayHedge(hedge, load));
   }
 
   /** Waiters do not count a load that they leave because it is overdue. */

@@ -112,6 +112,7 @@ final class SimulationTest {
     "DELETES, 654, 9b1a18ec, two loads share the seq of an unconfirmed value",
     "DELETES, 7300066, 2a0517a6, a load that deletes its own key has queued at the source",
     "DELETES, 7300801, 9802ab86, a load fails as its unconfirmed hedge ends",
+    "DELETES, 1000401, a7cd6eab, an overdue load ends while its hedge is being confirmed",
     "UPDATES, 180, 80cc5ae0, a put lands between an evicting transaction's miss and its claim",
     "UPDATES, 8102806, 087b68b4, a commit's revocation removes the mark of an unconfirmed value",
     "REDLOCK, 646525956947, ead680b5, a hold is restored on a server that cannot vote",
