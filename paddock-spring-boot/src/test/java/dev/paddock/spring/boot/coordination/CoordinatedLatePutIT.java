@@ -52,6 +52,9 @@ final class CoordinatedLatePutIT {
     int waits = waiter.waits();
     var second = later(() -> waiter.library.find(id, () -> "its own"));
     Instance.eventually(() -> waiter.waits() > waits);
+    // A load that ends in the millisecond of a miss counts as having ended before it.
+    long missed = System.currentTimeMillis();
+    Instance.eventually(() -> System.currentTimeMillis() > missed);
     query.release();
     first.join();
     return second.join();
