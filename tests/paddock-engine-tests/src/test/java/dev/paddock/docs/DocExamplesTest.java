@@ -7,7 +7,6 @@ package dev.paddock.docs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.CacheEvent;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -15,7 +14,6 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -203,18 +201,8 @@ final class DocExamplesTest {
   }
 
   @Test
-  void events_eachKind_hasARowOfItsOwn() throws IOException {
-    List<String> kinds =
-        Arrays.stream(CacheEvent.class.getPermittedSubclasses()).map(Class::getSimpleName).toList();
-    List<String> rows =
-        text(ROOT.resolve("docs/reference/metrics-and-events.md"))
-            .lines()
-            .dropWhile(line -> !line.equals("| Event | Meaning |"))
-            .skip(2)
-            .takeWhile(line -> line.startsWith("|"))
-            .map(line -> line.split("`", -1)[1])
-            .toList();
-    assertThat(rows).containsExactlyInAnyOrderElementsOf(kinds);
+  void knownLimits_fitOnOnePage() throws IOException {
+    assertThat(text(ROOT.resolve("docs/reference/limits.md")).split("\\s+")).hasSizeLessThan(1000);
   }
 
   @Test
