@@ -31,7 +31,7 @@ public interface AsyncBulkLoader<K, V> extends BulkLoader<K, V> {
 
   /** Starts the load and waits for it. Paddock calls {@link #loadAsync} instead. */
   @Override
-  // The engine looks at the type; a lambda cast to BulkLoader is one, which is what it says.
+  // Safe, because the engine checks the loader's type before it chooses which method to call.
   @SuppressWarnings("FunctionalInterfaceMethodChanged")
   default Map<? extends K, ? extends @Nullable V> load(Set<K> keys, BulkContext<K, V> context)
       throws Exception {

@@ -31,7 +31,7 @@ public interface AsyncLoader<K, V> extends Loader<K, V> {
 
   /** Starts the load and waits for it. Paddock calls {@link #loadAsync} instead. */
   @Override
-  // The engine looks at the type; a lambda cast to Loader is a Loader, which is what it says.
+  // Safe, because the engine checks the loader's type before it chooses which method to call.
   @SuppressWarnings("FunctionalInterfaceMethodChanged")
   default @Nullable V load(K key, LoadContext<K, V> context) throws Exception {
     try {

@@ -14,8 +14,7 @@ public final class BulkLoadException extends PaddockException {
 
   private static final int SUPPRESSED_MAX = 8;
 
-  /** The outcome of each key; not serialized. */
-  @SuppressWarnings("serial") // transient: keys and values need not be serializable
+  @SuppressWarnings("serial") // Keys and values need not be serializable.
   private final transient BulkResult<?, ?> result;
 
   /**

@@ -26,21 +26,32 @@ import org.jspecify.annotations.Nullable;
  * under a <em>lease</em>, a time-limited permission to load the key. A lease can be lost, for
  * example during a long GC pause, so loads can overlap and a loader must be safe to run twice.
  * Other callers wait up to {@link CacheBuilder#maxWait}, and {@link Otherwise} decides what they
- * get after that.
+ * get after that. By default they fail after 5 seconds, even if the load is still running.
+ *
+ * <p><b>Failed and slow loads.</b> A caller that cannot have a fresh value gets a stale one if the
+ * cache keeps any, or else its {@linkplain Otherwise#fallback fallback}, or else an exception.
+ * After a failed load, no process retries the key for {@link CacheBuilder#coolDown}.
  *
  * <p><b>Consistency.</b> On one Redis primary, a read that starts after {@link #invalidate} has
  * returned never gets a value whose load began before the invalidation. Near caches, replica reads,
- * outages and failovers weaken this; see "Guarantees and limits" in the manual.
+ * outages and failovers weaken this; see the guarantees in the manual. If a key is invalidated
+ * faster than it loads, callers get current values, but none is stored. Use {@link #put} for such a
+ * key.
  *
  * <p><b>Outages.</b> If Redis is down or slow, {@code get} still works, but each process loads keys
  * independently. {@link #lookup} throws {@link StoreException}, and so do writes unless {@link
- * CacheBuilder#returnWhenQueued} is set.
+ * CacheBuilder#returnWhenQueued} is set. {@link Paddock.Builder#commandTimeout} limits how long a
+ * call waits for Redis.
+ *
+ * <p><b>Clocks.</b> Expiry follows the Redis server's clock, not the application's. If that clock
+ * steps forward, values and leases expire early. If it steps back, values and hold-offs last
+ * longer, and earlier leases count as expired.
  *
  * <p><b>Threads.</b> Caches are thread-safe. By default, a loader runs on the thread that called
  * {@code get}. Asynchronous calls, background refreshes, caches with a load timeout and batches of
  * single reads run it on Paddock's executor instead. Interrupting a caller or cancelling its future
- * does not affect other callers. Callers that share a load get the same object and must not modify
- * it, unless {@link CacheBuilder#copyValues} is set.
+ * does not affect other callers, one of which takes over an interrupted load. Callers that share a
+ * load get the same object and must not modify it, unless {@link CacheBuilder#copyValues} is set.
  *
  * <p><b>Errors.</b> If a loader throws an {@link Error} on its caller's thread, that caller gets it
  * unwrapped. Asynchronous callers and others that share the load get it as the cause of a {@link
@@ -86,8 +97,9 @@ public interface Cache<K, V> {
    *     fallback applies
    * @throws PaddockInterruptedException if the thread was interrupted
    * @throws RecursiveLoadException if called from the loader of the same key
-   * @throws IllegalArgumentException if the {@link KeyFormat} rejects the key, or the key is too
-   *     long (over 64 KiB by default)
+   * @throws IllegalArgumentException if the {@link KeyFormat} rejects the key, the key is too long
+   *     (over 64 KiB by default), or its Redis key begins with the prefix and name of another cache
+   *     of this {@link Paddock}
    * @throws TooManyLoadsException if a load limit rejected the load, and no stale value or fallback
    *     applies
    */
@@ -133,6 +145,10 @@ public interface Cache<K, V> {
    * Like {@link #get(Object, KeyLoader)}, but does not block. The loader runs on the executor. An
    * invalid key or a recursive call throws immediately; other failures complete the future
    * exceptionally.
+   *
+   * <p>Without {@link CacheBuilder#maxConcurrentLoads} or a load timeout, a cache runs up to 256
+   * blocking loaders of {@code getAsync} and {@code refresh} at a time. Further loads queue for up
+   * to {@link CacheBuilder#maxLoadTime}, and then fail with {@link TooManyLoadsException}.
    *
    * @return a future of the value, or of null if the source has none
    */
@@ -208,11 +224,18 @@ public interface Cache<K, V> {
    * immediately and refreshed together in the background.
    *
    * <p>The loader runs on the calling thread, except in background refreshes and in caches with a
-   * load timeout.
+   * load timeout. If another caller's load fails, the loader may be called again for those keys,
+   * once its first call has ended or reached {@code maxLoadTime}. Each key's lease is renewed
+   * separately, so give slow bulk loads a long lease.
+   *
+   * <p>Concurrent calls share their loads, but each sends its own {@code MGET}. On a Cluster, it is
+   * split by slot, so expect nearly one command per key unless the keys share a hash tag. A key of
+   * another Redis type is a miss, without an {@link CacheEvent.Unreadable} event.
    *
    * @param keys the keys, none of them null; duplicates are read once
    * @param loader reads the missing keys from the source
-   * @param options applied to each key; {@code maxWait} starts when the key's chunk is read
+   * @param options applied to each key; {@code maxWait} starts when the key's chunk is read, and
+   *     includes this call's own load
    * @return an unmodifiable map in the order of the keys, without those that the source does not
    *     have
    * @throws BulkLoadException if any key failed; it is thrown once the other keys have finished,
@@ -386,7 +409,7 @@ public interface Cache<K, V> {
    *
    * <p>This process sees the invalidation when the method returns. Other processes see it within
    * {@link CacheBuilder#tagLag}, or within {@link CacheBuilder#nearTimeToLive} for values in their
-   * near caches.
+   * near caches. Unlike {@link #invalidate}, this method fails when Redis is out of memory.
    *
    * @param tag 1 to 255 bytes of UTF-8
    * @throws IllegalStateException if the cache was built without {@link CacheBuilder#tagLag}

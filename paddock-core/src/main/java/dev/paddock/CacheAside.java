@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * CacheAsideFactory} bean. Instances are thread-safe, and their methods block. A null argument
  * causes a {@link NullPointerException}.
  *
+ * <p>A cache-aside and an adopted Spring cache can safely use the same key. Their callers wait for
+ * the same load, and a write through either stops that load from storing.
+ *
  * <p>Only Paddock and test doubles should implement this interface.
  *
  * @param <K> the type of the keys
@@ -37,12 +40,17 @@ public interface CacheAside<K, V> {
    *
    * <p>The loader runs on the calling thread, and each caller gets its own copy of the value. A
    * null result or an exception goes only to the caller whose loader produced it. Nothing is stored
-   * then, and the waiting callers run their own loaders. Only when loads keep timing out do they
-   * fail with the one load that runs.
+   * then, and the waiting callers run their own loaders. If loads keep timing out, however, only
+   * one runs at a time, and the waiting callers share its failure.
    *
    * <p>If Redis is down or slow, the call still succeeds, but each process loads keys
    * independently. If the stored value cannot be deserialized, the call throws the serializer's
    * exception and leaves the value alone. A result that cannot be serialized is returned, but not
+   * stored.
+   *
+   * <p>If the loader reads its own key through this cache-aside, the inner loader runs directly. If
+   * it puts or deletes that key, its result is written by a plain {@code SET}, which other callers
+   * cannot stop. If it sets the key through a template, that value stays, and the result is not
    * stored.
    *
    * @param <T> the type of this key's value. As in a cast, a stored value of another type causes a
@@ -122,9 +130,13 @@ public interface CacheAside<K, V> {
    * plain {@code DEL} cannot stop them.
    *
    * <p>If Redis fails, this method throws, and Paddock deletes the key once Redis is back. The
-   * exception is a {@link StoreException}, or in Spring that of the template. That replay spares a
-   * later {@code put} of this cache-aside, but can remove what other code, such as a template, has
-   * written to the key since.
+   * exception is a {@link StoreException}, or in Spring that of the template. That replay keeps the
+   * value of a later {@code put} of this cache-aside, but can remove what other code, such as a
+   * template, has written to the key since.
+   *
+   * <p>In Spring, a failed write is not replayed if the template routes by tenant, or if a session
+   * or transaction has bound the thread to a Redis connection. Such a write first waits up to half
+   * of the command timeout for running loads to be stopped, and then goes ahead regardless.
    */
   void delete(K key);
 
@@ -138,14 +150,17 @@ public interface CacheAside<K, V> {
 
   /**
    * Like {@link #delete} for all keys that match a pattern, including those that are missing
-   * because they are being loaded. It scans the whole database in batches, and leaves Paddock's own
-   * {@code pdk:} keys alone.
+   * because they are being loaded. It never deletes a key that starts with {@code pdk:}.
+   *
+   * <p>It scans the whole database twice, so prefer {@link #deleteAll} if you know the keys. If the
+   * client refuses {@code SCAN}, as Jedis does on a Cluster in Spring, it uses {@code KEYS}.
    *
    * <p>If Redis fails, this method throws, and some keys may remain. Paddock repeats the delete
    * only with {@code returnWhenQueued}, because that also removes matching keys that other code has
    * written since.
    *
-   * @param pattern a Redis glob pattern, such as {@code user:*}. It is serialized as a key is
+   * @param pattern a Redis glob pattern, such as {@code user:*}. It passes through the key
+   *     serializer, which must therefore write text
    * @throws UnsupportedOperationException by default
    */
   default void deleteMatching(K pattern) {

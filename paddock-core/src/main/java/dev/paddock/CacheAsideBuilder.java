@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of the values
  */
 public final class CacheAsideBuilder<V> {
-  /** Leaves out the remedies that only a {@link Cache} has. */
+  /** Keeps messages from suggesting options that only a {@link Cache} has. */
   private static final class AsideWording extends Wording {
     private static final List<String> MISSING =
         List.of(

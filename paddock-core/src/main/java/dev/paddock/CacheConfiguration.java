@@ -61,8 +61,8 @@ import org.jspecify.annotations.Nullable;
  * @param shareUncachedResults whether waiters get the exception or skipped value of another caller
  * @param maxQueuedInvalidations how many failed invalidations are kept for replay
  * @param returnWhenQueued whether a failed write returns once its invalidation is queued
- * @param adaptiveWaiting whether waiters may load beside a load that is overdue or of no use to
- *     them
+ * @param adaptiveWaiting whether waiters may start another load if the first is overdue or they
+ *     cannot use its result
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */

@@ -10,16 +10,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event of a {@link Cache}, delivered to a {@link PaddockListener}. Keys may contain personal
- * data, so take care when you log them.
+ * An event of a {@link Cache}, delivered to a {@link PaddockListener}. Every event names its {@link
+ * #cache()} and {@link #key()}. Keys may contain personal data, so take care when you log them.
  */
 public sealed interface CacheEvent {
 
-  /**
-   * Returns the name of the cache.
-   *
-   * @return the name
-   */
+  /** Returns the name of the cache. */
   String cache();
 
   /** Returns the full key in the store as text, including the prefix and the cache name. */
@@ -28,63 +24,42 @@ public sealed interface CacheEvent {
   /**
    * A fresh value, or a fresh negative entry, was returned.
    *
-   * @param cache the name of the cache
-   * @param key the key in the store
    * @param negative whether it was a negative entry
    */
   record Hit(String cache, String key, boolean negative) implements CacheEvent {}
 
-  /**
-   * A fresh value, or a fresh negative entry, was returned from this process's near cache.
-   *
-   * @param cache the name of the cache
-   * @param key the key in the store
-   */
+  /** A fresh value, or a fresh negative entry, was returned from this process's near cache. */
   record NearHit(String cache, String key) implements CacheEvent {}
 
   /**
    * A stored value counted as a miss because one of its tags was invalidated, or the cache was
    * cleared, after its load began.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    */
   record Outdated(String cache, String key) implements CacheEvent {}
 
   /**
    * This process invalidated a tag or cleared the cache.
    *
-   * @param cache the name of the cache
    * @param key the key of the invalidation timestamp in the store
    * @param tag the tag; null if the cache was cleared
    */
   record TagInvalidated(String cache, String key, @Nullable String tag) implements CacheEvent {}
 
   /**
-   * A read found no usable value. Many misses can share one load.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
+   * A read found no usable value. Many misses can share one load. A call with {@link
+   * CallOptions#expectMiss()} does not emit this event.
    */
   record Miss(String cache, String key) implements CacheEvent {}
 
   /**
    * A stale value was returned.
    *
-   * @param cache the name of the cache
-   * @param key the key in the store
    * @param age how long it had been stale
    * @param afterMiss whether the call was reported as a {@link Miss} before it got this fallback
    */
   record StaleServed(String cache, String key, Duration age, boolean afterMiss)
       implements CacheEvent {
-    /**
-     * Creates the event of a call that did not miss.
-     *
-     * @param cache the name of the cache
-     * @param key the key in the store
-     * @param age how long it had been stale
-     */
+    /** Creates an event with {@code afterMiss} set to false. */
     public StaleServed(String cache, String key, Duration age) {
       this(cache, key, age, false);
     }
@@ -93,27 +68,21 @@ public sealed interface CacheEvent {
   /**
    * A caller that had missed got the result of another caller's load, from this process or another.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param waited whether it had to wait, which {@link WaitEnded} reports too
    */
   record LoadAvoided(String cache, String key, boolean waited) implements CacheEvent {}
 
   /**
-   * A load that began while callers could still use the old value has returned. It follows that
-   * load's {@link LoadEnded}.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
+   * A refresh has loaded a value. A load is a refresh if callers could still use the old value when
+   * it began. This event follows the load's {@link LoadEnded}.
    */
   record Refreshed(String cache, String key) implements CacheEvent {}
 
   /**
-   * A stored value counted as a miss because it could not be decoded. It was corrupt or written by
-   * other software, had another schema version, or was rejected by the codec.
+   * A stored value counted as a miss because it could not be decoded. It was corrupt, too large or
+   * written by other software, had another Redis type or schema version, or was rejected by the
+   * codec.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param reason what was wrong; it never includes the stored data
    */
   record Unreadable(String cache, String key, String reason) implements CacheEvent {}
@@ -121,8 +90,6 @@ public sealed interface CacheEvent {
   /**
    * This process was granted the lease to load a key.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param epoch identifies the period from the key's first grant to its next fill, put or
    *     invalidation
    * @param seq the number of this grant in the epoch; above 1 if an earlier holder stored no value
@@ -132,27 +99,18 @@ public sealed interface CacheEvent {
       implements CacheEvent {}
 
   /**
-   * Another process holds the lease to load a key.
+   * Another process holds the lease to load a key. Callers that wait together cause one event.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param left the time until that lease expires, unless it is renewed
    */
   record LeaseContended(String cache, String key, Duration left) implements CacheEvent {}
 
-  /**
-   * A fill lease was renewed.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
-   */
+  /** A fill lease was renewed. */
   record LeaseRenewed(String cache, String key) implements CacheEvent {}
 
   /**
    * A fill lease was lost while its load was running.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param outcome the store's reply to the renewal; null if the lease expired locally
    */
   record LeaseLost(String cache, String key, @Nullable ExtendOutcome outcome)
@@ -162,8 +120,6 @@ public sealed interface CacheEvent {
    * This process stopped using a fill lease, because the load ended or was abandoned. Degraded
    * loads have no lease and do not emit this event.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param leaseTime the duration of each grant and renewal
    * @param held how long the lease was held, from when it was requested
    * @param margin the validity that was left; zero or negative if the lease had expired
@@ -176,7 +132,6 @@ public sealed interface CacheEvent {
    * or had a fixed duration and needed renewal. Raise {@link CacheBuilder#leaseFloor} or a fixed
    * {@link CacheBuilder#leaseTime}. It is emitted at most once in ten minutes.
    *
-   * @param cache the name of the cache
    * @param key the key of the most recent lease
    * @param leaseTime the duration of that lease
    * @param part the fraction of the leases that were too short
@@ -189,7 +144,6 @@ public sealed interface CacheEvent {
    * TTL on average. Lower {@link CacheBuilder#earlyRefresh}. It is emitted at most once in ten
    * minutes.
    *
-   * @param cache the name of the cache
    * @param key the key of the most recent refresh
    * @param gap the average time left until expiry
    * @param timeToLive the TTL of that key's value
@@ -200,26 +154,20 @@ public sealed interface CacheEvent {
   /**
    * A load started.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param leased whether it runs under a lease
    */
   record LoadStarted(String cache, String key, boolean leased) implements CacheEvent {}
 
   /**
-   * A caller loads a key instead of taking the result of another load of it. See {@link
+   * A caller runs its own load instead of using the result of another caller's. See {@link
    * CacheBuilder#adaptiveWaiting} and {@link ConfirmLoads}.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
-   * @param cause why the other load is of no use to it
    */
   record ExtraLoad(String cache, String key, Cause cause) implements CacheEvent {
     /** Why a caller does not take the result of another load. */
     public enum Cause {
       /** The other load is overdue, or may need something that the caller holds. */
       HEDGED,
-      /** Recent loads of the key have failed, or their results were not to be stored. */
+      /** Recent loads of the key have failed or returned uncacheable results. */
       BYPASSED,
       /** Another client may have deleted the key during the other load, whose value is replaced. */
       CONFIRMING
@@ -227,25 +175,18 @@ public sealed interface CacheEvent {
   }
 
   /**
-   * Loads of a key keep timing out or finding their source unavailable. Until one ends otherwise,
-   * the source gets one load of the key at a time, and callers that wait for it get such a failure
-   * too.
+   * Loads of a key keep timing out or finding their source unavailable. As long as that lasts, only
+   * one load of the key runs at a time, and the callers that wait for it share its failure.
    *
    * <p>It is also emitted, with the latest key, when the loads of 32 keys in a row have failed in
    * that way.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    */
   record SourceOverloaded(String cache, String key) implements CacheEvent {}
 
   /**
    * A load ended. It is emitted once for each {@link LoadStarted}.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param duration how long it took
-   * @param end how it ended
    */
   record LoadEnded(String cache, String key, Duration duration, LoadEnd end)
       implements CacheEvent {}
@@ -275,19 +216,14 @@ public sealed interface CacheEvent {
   /**
    * An attempt to store a loaded value ended.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
-   * @param outcome the store's reply; null if there was none
+   * @param outcome the store's reply; null if there was none, even after retries
    */
   record FillEnded(String cache, String key, @Nullable FillOutcome outcome) implements CacheEvent {}
 
   /**
    * A caller stopped waiting for another caller's load or for a load permit.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param duration how long it waited
-   * @param end how it ended
    */
   record WaitEnded(String cache, String key, Duration duration, WaitEnd end)
       implements CacheEvent {}
@@ -307,13 +243,9 @@ public sealed interface CacheEvent {
   /**
    * A caller could not get a fresh value, and got a stale value or what its {@link Otherwise}
    * specifies instead.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
-   * @param how what the caller got
    */
   record Degraded(String cache, String key, How how) implements CacheEvent {
-    /** What the caller got. */
+    /** The result that the caller got instead of a fresh value. */
     public enum How {
       /** An exception. */
       FAILED,
@@ -329,18 +261,12 @@ public sealed interface CacheEvent {
   /**
    * A load was rejected by a load limit, usually because its queue was full. Its callers got a
    * stale value, their fallback or a {@link TooManyLoadsException}.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    */
   record LoadRefused(String cache, String key) implements CacheEvent {}
 
   /**
    * A caller got a value that this process loaded and kept locally during a store outage. See
    * {@link CacheBuilder#outageTimeToLive}.
-   *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    */
   record OutageServed(String cache, String key) implements CacheEvent {}
 
@@ -358,8 +284,6 @@ public sealed interface CacheEvent {
    * A loaded value is returned but not stored. The key was invalidated recently or repeatedly, the
    * store could not grant a lease, or the value is too large.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param reason why the value is not stored
    */
   record NotStored(String cache, String key, String reason) implements CacheEvent {}
@@ -367,8 +291,6 @@ public sealed interface CacheEvent {
   /**
    * This process invalidated or expired a key.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param hard true if the value was removed, false if it was marked as stale
    */
   record Invalidated(String cache, String key, boolean hard) implements CacheEvent {}
@@ -376,7 +298,6 @@ public sealed interface CacheEvent {
   /**
    * An invalidation failed and was queued for replay, or merged with one already queued.
    *
-   * @param cache the name of the cache
    * @param key the key in the store of the value or tag
    */
   record InvalidationQueued(String cache, String key) implements CacheEvent {}
@@ -384,7 +305,6 @@ public sealed interface CacheEvent {
   /**
    * The store confirmed a queued invalidation.
    *
-   * @param cache the name of the cache
    * @param key the key in the store of the value or tag
    */
   record InvalidationReplayed(String cache, String key) implements CacheEvent {}
@@ -392,7 +312,6 @@ public sealed interface CacheEvent {
   /**
    * A failed invalidation exceeded {@link CacheBuilder#maxQueuedInvalidations}.
    *
-   * @param cache the name of the cache
    * @param key the key in the store of the value or tag
    * @param cleared true if a clear was queued instead; false if only this process avoids the old
    *     value
@@ -402,19 +321,15 @@ public sealed interface CacheEvent {
   /**
    * A value counted as a miss because the marker of one of its tags, or of its cache, was evicted,
    * expired or deleted. {@link Outdated} is reported too.
-   *
-   * @param cache the name of the cache
-   * @param key the key in the store
    */
   record MarkerLost(String cache, String key) implements CacheEvent {}
 
   /**
-   * A store operation failed, timed out or was skipped by the circuit breaker.
+   * A store operation failed, timed out or was skipped by the circuit breaker. A failed {@code
+   * MGET} emits one event for each key.
    *
-   * @param cache the name of the cache
-   * @param key the full key in the store
    * @param operation the name of the operation, such as {@code GET}
-   * @param error the failure
+   * @param error the failure, which says whether the command may still have taken effect
    */
   record StoreFailed(String cache, String key, String operation, StoreException error)
       implements CacheEvent {}

@@ -13,7 +13,7 @@ package dev.paddock;
  * @param message the cause and the remedy
  */
 public record CacheProblem(String cache, Kind kind, String message) {
-  /** What is wrong. Later versions may add kinds. */
+  /** The kinds of problem. Later versions may add more. */
   public enum Kind {
     /** Reads fail or commands time out. */
     STORE_UNAVAILABLE,

@@ -67,7 +67,6 @@ public final class CallOptions<K, V> {
    * Sets how long the call waits for another caller's load. See {@link CacheBuilder#maxWait}.
    *
    * @param duration 0 (no waiting) to 1 day
-   * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
   public CallOptions<K, V> maxWait(Duration duration) {
@@ -81,11 +80,7 @@ public final class CallOptions<K, V> {
         tags);
   }
 
-  /**
-   * Sets what the call gets when no value arrives in time.
-   *
-   * @return a copy
-   */
+  /** Sets what the call gets when no value arrives in time. */
   public CallOptions<K, V> otherwise(Otherwise<K, V> choice) {
     return new CallOptions<>(
         maxWait,
@@ -97,11 +92,7 @@ public final class CallOptions<K, V> {
         tags);
   }
 
-  /**
-   * Accepts a stale value, even if the cache was built with {@link CacheBuilder#alwaysFresh}.
-   *
-   * @return a copy
-   */
+  /** Accepts a stale value, even if the cache was built with {@link CacheBuilder#alwaysFresh}. */
   public CallOptions<K, V> allowStale() {
     return new CallOptions<>(maxWait, otherwise, true, timeToLive, missExpected, bypassed, tags);
   }
@@ -109,8 +100,6 @@ public final class CallOptions<K, V> {
   /**
    * Accepts only a fresh value. The call also skips the near cache and values kept locally during
    * an outage.
-   *
-   * @return a copy
    */
   public CallOptions<K, V> alwaysFresh() {
     return new CallOptions<>(maxWait, otherwise, false, timeToLive, missExpected, bypassed, tags);
@@ -122,7 +111,6 @@ public final class CallOptions<K, V> {
    * CacheBuilder#negativeTimeToLive}.
    *
    * @param duration 1 ms to 10 years
-   * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
   public CallOptions<K, V> timeToLive(Duration duration) {
@@ -139,18 +127,12 @@ public final class CallOptions<K, V> {
   /**
    * Skips the initial read, for a key that is probably not cached. This saves one round trip on a
    * miss, but a hit then costs a script call instead of a plain read.
-   *
-   * @return a copy
    */
   public CallOptions<K, V> expectMiss() {
     return new CallOptions<>(maxWait, otherwise, staleAllowed, timeToLive, true, bypassed, tags);
   }
 
-  /**
-   * Runs the loader without reading from the cache or storing the result.
-   *
-   * @return a copy
-   */
+  /** Runs the loader without reading from the cache or storing the result. */
   public CallOptions<K, V> bypass() {
     return new CallOptions<>(
         maxWait, otherwise, staleAllowed, timeToLive, missExpected, true, tags);
@@ -162,7 +144,6 @@ public final class CallOptions<K, V> {
    *
    * @param names up to 16 tags of 1 to 255 bytes of UTF-8 each, which replace any tags already in
    *     these options
-   * @return a copy
    * @throws IllegalArgumentException if a tag is empty or too long, or there are too many
    */
   public CallOptions<K, V> tags(String... names) {

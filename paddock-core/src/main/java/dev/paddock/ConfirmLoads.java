@@ -5,7 +5,8 @@
 package dev.paddock;
 
 /**
- * When a load is confirmed by a second one, because another client may have deleted its key.
+ * Controls when a key is loaded a second time, in case another client deleted it during the first
+ * load.
  *
  * <p>A plain {@code DEL}, as from {@code RedisTemplate.delete}, does not stop a load that has
  * already read the old row. A key that may get such deletes is <em>in doubt</em>. Callers that
@@ -26,8 +27,11 @@ public enum ConfirmLoads {
   AUTO,
 
   /**
-   * Every key is in doubt, so a herd usually costs two loads. This also covers keys that were not
-   * cached before. Its extra keys live for seconds.
+   * Every key is in doubt, so a stampede usually costs two loads. This also covers keys that were
+   * not cached before. The extra keys that this mode writes expire within seconds.
+   *
+   * <p>If a transaction deletes a key through a template and loads it again, another request's old
+   * row can still end up in the cache. To avoid that, evict through the cache, after the commit.
    */
   ALWAYS,
 

@@ -14,7 +14,7 @@ import java.time.Duration;
 public class FillTimeoutException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** When to try again. */
+  /** The suggested delay before a retry. */
   private final Duration retryAfter;
 
   /** Creates an exception with a suggested delay before retrying. */

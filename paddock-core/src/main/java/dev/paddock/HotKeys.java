@@ -36,7 +36,7 @@ public final class HotKeys implements PaddockListener {
   private record Id(String cache, String key) {}
 
   private static final class Counts {
-    /** Its events, of which each eviction forgets a part, so that keys can cool down. */
+    /** Grows with each event and decays at each eviction, so that formerly hot keys drop out. */
     final AtomicLong score = new AtomicLong();
 
     final LongAdder loads = new LongAdder();

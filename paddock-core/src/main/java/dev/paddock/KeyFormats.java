@@ -61,8 +61,6 @@ public final class KeyFormats {
   /**
    * Encodes text as UTF-8.
    *
-   * @param text the text
-   * @return its bytes
    * @throws IllegalArgumentException if the text has an unpaired surrogate
    */
   public static byte[] utf8(String text) {

@@ -30,11 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface LoadContext<K, V> {
 
-  /**
-   * Returns the key that is being loaded.
-   *
-   * @return the key
-   */
+  /** Returns the key that is being loaded. */
   K key();
 
   /**

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public class LoadFailedException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** When to try again. */
+  /** The remaining failure backoff. */
   private final Duration retryAfter;
 
   /**

@@ -14,6 +14,10 @@ import java.util.concurrent.Executor;
  * A limit on the loads that run concurrently in all processes that share a store. Caches that use
  * the same name share its permits. See {@link CacheBuilder#loadLimit(LoadLimit)}.
  *
+ * <p>Nested loads borrow the outer load's permit, one at a time. A load may also wait for a cache
+ * outside the limit, whose own load needs a permit. If that lasts over a second and the queue does
+ * not move, each process may run one extra nested load to break the deadlock.
+ *
  * @param name 1 to 100 ASCII letters, digits, dots, colons, underscores or hyphens
  * @param permits 1 to 1,000,000; if loading processes disagree, the smallest number applies
  * @param leaseTime how long the permits of a dead process stay taken; 100 ms to 1 minute
@@ -57,7 +61,7 @@ public record LoadLimit(String name, int permits, Duration leaseTime) {
 
   /**
    * Wraps a task in the {@link #currentScope}. Use it as the task decorator of an executor on which
-   * loaders make cache calls.
+   * loaders make cache calls. Otherwise those calls need a permit of their own, and can time out.
    */
   public static Runnable propagate(Runnable task) {
     requireNonNull(task, "task");

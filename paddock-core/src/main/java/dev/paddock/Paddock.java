@@ -74,6 +74,11 @@ public final class Paddock implements AutoCloseable {
   /**
    * Returns a builder for a cache.
    *
+   * <p>By default, if a load takes more than 5 seconds, the callers that have waited that long for
+   * it fail with a {@link FillTimeoutException}. Raise {@link CacheBuilder#maxWait} for slower
+   * loaders. After a failed load, a retry within {@link CacheBuilder#coolDown}, 1 second by
+   * default, gets the old failure and does not run its loader.
+   *
    * @param <K> the type of the keys
    * @param <V> the type of the values
    * @param name 1 to 100 characters, without {@code :} or control characters, and unique within
@@ -156,10 +161,12 @@ public final class Paddock implements AutoCloseable {
   }
 
   /**
-   * Returns the problems that were logged and have not ended. A failure counts as ended when it has
-   * not recurred for 10 seconds. Never blocks.
+   * Returns the current problems of all caches, sorted by cache name. Never blocks.
    *
-   * @return the problems, by cache name; empty when all caches work
+   * <p>A problem ends when a command succeeds on the same key or shard, or when it has not recurred
+   * for 10 seconds. Unavailable notifications, a degraded load limit and an overflow of the replay
+   * queue last for up to 10 minutes instead. Queued invalidations are listed until the queue is
+   * empty.
    */
   public List<CacheProblem> problems() {
     return engine.problems();
@@ -300,6 +307,12 @@ public final class Paddock implements AutoCloseable {
      * Sets how long a command waits without any progress from its server. After that, a read
      * continues without the store and a write fails.
      *
+     * <p>A call can take two timeouts. A {@code put} that times out then tries to invalidate its
+     * key, and a {@code get} may also wait for a loaded value to be stored. A bulk read gets up to
+     * four extra timeouts, because Redis is silent while it builds a large reply. A long queue, a
+     * large reply or a JVM pause extends the deadline by up to 60 timeouts, so that a burst is not
+     * mistaken for an outage.
+     *
      * @param duration 1 ms to 1 day; 1 second by default
      * @throws IllegalArgumentException if it is out of range
      * @throws IllegalStateException if it was set before
@@ -315,7 +328,6 @@ public final class Paddock implements AutoCloseable {
      * keep working until the JVM halts, so that requests can drain.
      *
      * @param enabled true by default
-     * @return this
      * @throws IllegalStateException if it was set before
      */
     public Builder closeOnShutdown(boolean enabled) {

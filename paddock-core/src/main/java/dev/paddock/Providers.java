@@ -10,15 +10,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses among what is found on the class path. */
+/** Selects the service provider for a URI. */
 final class Providers {
   private Providers() {}
 
   /**
-   * Returns the one that accepts a URI, null if none does. The order of a class path is no choice
-   * that anybody has made, so several are an error.
+   * Returns the provider that accepts a URI, or null if none does.
    *
-   * @throws IllegalArgumentException if several accept it
+   * @throws IllegalArgumentException if several accept it, because the class path's order is
+   *     arbitrary
    */
   static <P> @Nullable P only(Iterable<P> providers, Predicate<P> accepts, String uri) {
     List<P> all = new ArrayList<>();

@@ -10,14 +10,14 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 
-/** UTF-8 that refuses what it can't represent, where the JDK's quick methods replace it. */
+/** Strict UTF-8 conversion. It rejects malformed input, which {@link String} silently replaces. */
 final class Utf8 {
   private static final char REPLACEMENT = '\uFFFD';
 
   private Utf8() {}
 
   static byte[] encode(String text) throws CharacterCodingException {
-    // Without surrogates all ways of encoding agree, and the quick one is safe.
+    // Text without surrogates cannot be malformed, so the faster getBytes is safe.
     if (!hasSurrogates(text)) {
       return text.getBytes(UTF_8);
     }
@@ -29,7 +29,8 @@ final class Utf8 {
 
   static String decode(byte[] bytes) throws CharacterCodingException {
     String quick = new String(bytes, UTF_8);
-    // What stands for malformed bytes, unless it was written.
+    // U+FFFD either replaces malformed bytes or is part of the text. The strict decoder can tell
+    // which.
     return quick.indexOf(REPLACEMENT) < 0
         ? quick
         : UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();

@@ -88,7 +88,7 @@ public final class ValuePolicy<T> {
   }
 
   /** Returns whether a stored value has this policy's type and passes its tests. */
-  @SuppressWarnings("unchecked") // Checked as far as a class can tell.
+  @SuppressWarnings("unchecked") // The class is checked, but its type arguments cannot be.
   public boolean isHit(@Nullable Object stored) {
     return type.isInstance(stored) && test.test((T) requireNonNull(stored));
   }

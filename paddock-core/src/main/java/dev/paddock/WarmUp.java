@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Runs one load and one wait in the background, on a private cache that has no Redis behind it.
  *
- * <p>The JVM loads a class, and generates that of a lambda, when the code first runs. Without a
- * warm-up, all callers of a new process's first stampede would wait for that.
+ * <p>The JVM loads classes and links lambdas when the code first runs. Without a warm-up, all
+ * callers of a new process's first stampede would wait for that.
  */
 final class WarmUp {
   private static final System.Logger log = System.getLogger("dev.paddock");
@@ -21,7 +21,10 @@ final class WarmUp {
 
   private WarmUp() {}
 
-  /** Uses threads of its own, so that the application can close its instance at any time. */
+  /**
+   * Starts the warm-up on separate threads, so that the application can close its {@link Paddock}
+   * at any time.
+   */
   static void startOnce() {
     if (started.compareAndSet(false, true)) {
       Environment environment = SystemEnvironment.create();
@@ -37,7 +40,7 @@ final class WarmUp {
     }
   }
 
-  /** Closes the environment at the end. */
+  /** Runs the warm-up, and then closes the environment. */
   static void run(Environment environment, Paddock.Builder builder) {
     try (Paddock paddock =
         builder

@@ -66,7 +66,8 @@ final class WarmUpStore implements FillStore {
     return new HintSubscription() {
       @Override
       public CompletionStage<Boolean> ready() {
-        // Never confirmed: another look could overtake the only notification and discard it.
+        // Never completes, because the waiter would then poll again and could discard the only
+        // notification.
         return new CompletableFuture<>();
       }
 

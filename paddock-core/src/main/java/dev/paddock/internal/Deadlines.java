@@ -12,17 +12,16 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
- * Deadlines that all lie the same time ahead, so that they end in the order in which they began: a
- * command that is answered in time costs a queue entry, not a timer.
+ * Times out commands without a timer for each one. All commands have the same timeout, so their
+ * deadlines expire in order and can wait in a FIFO queue.
  *
- * <p>Each key has its place in one of a few queues, each with a lock and a timer, so that threads
- * which read different keys rarely meet.
+ * <p>Keys are striped over several queues, each with its own lock and timer, to reduce contention.
  *
  * <p>A deadline is extended while the store makes progress, and after a pause of this JVM, when
  * replies may be waiting unread in the socket.
  */
 public final class Deadlines {
-  /** A power of two. */
+  /** Must be a power of two. */
   private static final int QUEUES = 16;
 
   /** No deadline is extended by more than this many timeouts. */
@@ -44,9 +43,9 @@ public final class Deadlines {
   }
 
   /**
-   * One deadline: either {@link #finish} or the end of its time gets it, never both. It stays in
-   * its queue until its time is up or those before it are over, so it should hold on to little
-   * then.
+   * The deadline of one command. It either finishes or expires, never both. A finished deadline
+   * stays queued until those ahead of it are removed, so it should drop its references to large
+   * objects.
    */
   public abstract static class Deadline {
     private static final AtomicIntegerFieldUpdater<Deadline> OVER =
@@ -55,15 +54,15 @@ public final class Deadlines {
     private long atNanos;
     private volatile int over;
 
-    /** Its time is up. */
+    /** Called if the deadline passes before {@link #finish} is called. */
     protected abstract void expired();
 
-    /** How long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
+    /** Returns how long the store has made no progress, or {@link Long#MAX_VALUE} if unknown. */
     protected long silentNanos() {
       return Long.MAX_VALUE;
     }
 
-    /** Ends it; false if its time was up before. */
+    /** Cancels the deadline. Returns false if it has already expired or finished. */
     public final boolean finish() {
       return OVER.compareAndSet(this, 0, 1);
     }
@@ -85,7 +84,7 @@ public final class Deadlines {
     queues[(hash ^ (hash >>> 16)) & (QUEUES - 1)].add(deadline);
   }
 
-  /** Ends all of them now, as if their time were up. */
+  /** Expires all pending deadlines immediately. */
   public void expireAll() {
     for (Queue queue : queues) {
       queue.expireAll();

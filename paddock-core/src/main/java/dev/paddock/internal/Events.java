@@ -12,14 +12,16 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Hands events to the listeners. A listener that throws changes nothing but a line in the log. */
+/**
+ * Delivers events to listeners. The first exception from a listener is logged, and later ones are
+ * ignored.
+ */
 public final class Events<E> {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
   private final List<Told<E>> listeners;
   private final AtomicBoolean reported = new AtomicBoolean();
 
-  /** A listener, and how it is told. */
   private record Told<E>(Object listener, Consumer<E> telling) {}
 
   private Events(List<Told<E>> listeners) {
@@ -40,7 +42,7 @@ public final class Events<E> {
             .toList());
   }
 
-  /** Tells whether anybody listens; events are made only if so. */
+  /** Returns whether there are listeners, so that callers can avoid creating unused events. */
   public boolean on() {
     return !listeners.isEmpty();
   }
@@ -51,7 +53,7 @@ public final class Events<E> {
     }
   }
 
-  /** Tells a listener something. */
+  /** Runs a listener's callback, and keeps its exceptions from reaching the caller. */
   public void guard(Object listener, Runnable telling) {
     try {
       telling.run();
@@ -67,7 +69,10 @@ public final class Events<E> {
     }
   }
 
-  /** Whether the current thread is inside a listener. Walks the stack, so not for hot paths. */
+  /**
+   * Returns whether the current thread is inside a listener. It walks the stack, so keep it off hot
+   * paths.
+   */
   public static boolean isInsideListener() {
     return StackWalker.getInstance()
         .walk(

@@ -12,7 +12,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The ranges of all options, each checked where the option is set. */
+/**
+ * Range checks for options. Each check returns its value, or throws an {@link
+ * IllegalArgumentException} that names the option.
+ */
 public final class Limits {
   /** The longest tag, in bytes of UTF-8. */
   public static final int MAX_TAG_BYTES = 255;
@@ -26,68 +29,26 @@ public final class Limits {
 
   private Limits() {}
 
-  /**
-   * Checks a time to live.
-   *
-   * @param value the value
-   * @param option its name, for the message
-   * @return the value
-   */
   public static Duration timeToLive(Duration value, String option) {
     return between(value, option, ONE_MILLI, TEN_YEARS);
   }
 
-  /**
-   * Checks a window that may be empty.
-   *
-   * @param value the value
-   * @param option its name, for the message
-   * @return the value
-   */
   public static Duration window(Duration value, String option) {
     return between(value, option, Duration.ZERO, TEN_YEARS);
   }
 
-  /**
-   * Checks how long a caller waits.
-   *
-   * @param value the value
-   * @return the value
-   */
   public static Duration maxWait(Duration value) {
     return between(value, "maxWait", Duration.ZERO, ONE_DAY);
   }
 
-  /**
-   * Checks a length of time that is not zero.
-   *
-   * @param value the value
-   * @param option its name, for the message
-   * @return the value
-   */
   public static Duration span(Duration value, String option) {
     return between(value, option, ONE_MILLI, ONE_DAY);
   }
 
-  /**
-   * Checks a pause that may be empty.
-   *
-   * @param value the value
-   * @param option its name, for the message
-   * @return the value
-   */
   public static Duration pause(Duration value, String option) {
     return between(value, option, Duration.ZERO, ONE_DAY);
   }
 
-  /**
-   * Checks a number.
-   *
-   * @param value the value
-   * @param min the least that is accepted
-   * @param option its name, for the message
-   * @return the value
-   */
   public static int atLeast(int value, int min, String option) {
     if (value < min) {
       throw new IllegalArgumentException(option + " must be at least " + min + ", is " + value);
@@ -95,14 +56,6 @@ public final class Limits {
     return value;
   }
 
-  /**
-   * Checks a number.
-   *
-   * @param value the value
-   * @param min the least that is accepted
-   * @param option its name, for the message
-   * @return the value
-   */
   public static long atLeast(long value, long min, String option) {
     if (value < min) {
       throw new IllegalArgumentException(option + " must be at least " + min + ", is " + value);
@@ -110,34 +63,15 @@ public final class Limits {
     return value;
   }
 
-  /**
-   * Checks a lag that may be none.
-   *
-   * @param value the value
-   * @param option its name, for the message
-   * @return the value
-   */
   public static Duration lag(Duration value, String option) {
     return between(value, option, Duration.ZERO, Duration.ofHours(1));
   }
 
-  /**
-   * Checks how long a key waits for others to be loaded with it.
-   *
-   * @param value the value
-   * @return the value
-   */
   public static Duration bulkWindow(Duration value) {
     return between(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
   }
 
-  /**
-   * Checks text that is sent as UTF-8, without repeating it.
-   *
-   * @param what what it is, for the message
-   * @param text the text
-   * @return its bytes
-   */
+  /** Encodes text as UTF-8. An error names it as {@code what}, and does not quote the text. */
   public static byte[] utf8(String what, String text) {
     try {
       return KeyFormats.utf8(text);
@@ -148,12 +82,6 @@ public final class Limits {
     }
   }
 
-  /**
-   * Checks one tag.
-   *
-   * @param tag the tag
-   * @return the tag
-   */
   public static String tag(String tag) {
     int bytes = utf8("a tag", requireNonNull(tag, "tag")).length;
     if (bytes < 1 || bytes > MAX_TAG_BYTES) {
@@ -168,13 +96,7 @@ public final class Limits {
     return tag;
   }
 
-  /**
-   * Adds tags to others.
-   *
-   * @param before those that are there
-   * @param more those to add
-   * @return all of them, each once, in order
-   */
+  /** Returns the existing tags followed by the new ones, without duplicates. */
   public static List<String> tags(List<String> before, String... more) {
     Set<String> all = new LinkedHashSet<>(before);
     for (String tag : more) {
@@ -196,12 +118,7 @@ public final class Limits {
     return value;
   }
 
-  /**
-   * Converts to whole milliseconds, rounded up, so that what was at least 1 ns never becomes 0.
-   *
-   * @param value a duration within the limits above
-   * @return milliseconds
-   */
+  /** Rounds up to whole milliseconds, so that a positive duration never becomes 0. */
   public static long millisRoundedUp(Duration value) {
     long millis = value.toMillis();
     return value.minusMillis(millis).isZero() ? millis : millis + 1;

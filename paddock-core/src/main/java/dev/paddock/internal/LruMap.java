@@ -50,7 +50,7 @@ public final class LruMap<K, V> {
     }
   }
 
-  /** Returns a copy. */
+  /** Returns a snapshot of the values. */
   public List<V> values() {
     lock.lock();
     try {
@@ -60,7 +60,7 @@ public final class LruMap<K, V> {
     }
   }
 
-  /** A value that exceeds the whole bound only removes the key's previous value. */
+  /** Stores a value. If the value alone exceeds the maximum weight, removes the key instead. */
   public void put(K key, V value) {
     change(
         () -> {

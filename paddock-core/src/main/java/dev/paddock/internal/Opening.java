@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a store, if need be in the background and again until that succeeds. Thread-safe.
+ * Opens a store, retrying in the background until that succeeds. Thread-safe.
  *
- * @param <S> the store, or what is built on it
+ * @param <S> the type of the store, or of an object that wraps it
  */
 public final class Opening<S> {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -36,12 +36,12 @@ public final class Opening<S> {
   private volatile @Nullable S opened;
   private volatile @Nullable RuntimeException failure;
   private volatile CompletableFuture<Boolean> firstAttempt = completedFuture(true);
-  private boolean closed; // under the lock
+  private boolean closed; // guarded by lock
 
   /**
-   * Opens nothing yet.
+   * Creates an opener without connecting.
    *
-   * @param discard closes what was opened when nobody wanted it any more
+   * @param discard closes a store that finishes opening after this opener has stopped
    */
   public Opening(Environment env, Supplier<S> open, Consumer<S> discard) {
     this.env = env;
@@ -49,15 +49,15 @@ public final class Opening<S> {
     this.discard = discard;
   }
 
-  /** Opens on this thread, or throws. */
+  /** Opens the store on this thread, without retrying. */
   public void now() {
     opened = open.get();
   }
 
   /**
-   * Opens on this thread, or else in the background.
+   * Opens the store on this thread. If that fails, logs a warning and retries in the background.
    *
-   * @param meanwhile what the absence means to callers, in whole sentences for the log
+   * @param meanwhile sentences for that warning, which say how calls behave without the store
    */
   public void nowOrLater(String meanwhile) {
     try {
@@ -68,9 +68,9 @@ public final class Opening<S> {
   }
 
   /**
-   * Opens in the background, once {@link #demand} is called.
+   * Opens the store in the background when it is first {@linkplain #demand needed}.
    *
-   * @param meanwhile what the absence means to callers, in whole sentences for the log
+   * @param meanwhile sentences for the log, which say how calls behave without the store
    */
   public void onDemand(String meanwhile) {
     firstAttempt = new CompletableFuture<>();
@@ -89,8 +89,8 @@ public final class Opening<S> {
   }
 
   /**
-   * Starts to open in the background, and retries after any exception without a warning. This suits
-   * one server of several, whose absence the store's own operations report.
+   * Opens the store in the background, and retries without logging. Use it for one of several
+   * servers, whose failure is already reported by the operations that need it.
    */
   public void quietly() {
     firstAttempt = new CompletableFuture<>();
@@ -102,7 +102,10 @@ public final class Opening<S> {
     }
   }
 
-  /** Completes normally when the first attempt has ended, and starts it if it was deferred. */
+  /**
+   * Starts the first attempt if it was deferred. The future completes normally when that attempt
+   * ends, even if it fails.
+   */
   public CompletableFuture<Boolean> demand() {
     Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
     if (attempt != null) {
@@ -116,12 +119,12 @@ public final class Opening<S> {
     return firstAttempt;
   }
 
-  /** Whether nothing has needed the store yet. */
+  /** Returns true if the store opens on demand and has not been needed yet. */
   public boolean isDeferred() {
     return deferred.get() != null;
   }
 
-  /** Whether the first attempt has ended. */
+  /** Returns whether the first attempt has ended. */
   public boolean hasTried() {
     return firstAttempt.isDone();
   }
@@ -140,7 +143,7 @@ public final class Opening<S> {
     return new StoreException("the store can't be opened: " + cause, cause, false);
   }
 
-  /** Not all processes at the same moment. */
+  /** Adds jitter to the delay, so that processes do not all retry at the same moment. */
   private void later(Runnable attempt) {
     long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
     try {
@@ -152,7 +155,7 @@ public final class Opening<S> {
 
   private void begin(Runnable attempt) {
     try {
-      // Opening blocks.
+      // Opening blocks, so it must not run on the timer thread.
       env.executor().execute(attempt);
     } catch (RejectedExecutionException e) {
       LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
@@ -202,7 +205,7 @@ public final class Opening<S> {
     firstAttempt.complete(true);
   }
 
-  /** Returns false if the store was no longer wanted. */
+  /** Publishes the opened store. If this opener has stopped, closes the store and returns false. */
   private boolean keep(S store) {
     boolean late;
     lock.lock();
@@ -238,14 +241,14 @@ public final class Opening<S> {
     return failure;
   }
 
-  /** Says why nothing is open. */
+  /** Returns the exception for a call that arrives before the store is open. */
   public StoreException notThere() {
     RuntimeException last = requireNonNull(failure);
     return new StoreException(
         "the store has not been reached yet: " + last.getMessage(), last, false);
   }
 
-  /** Tries no more, and returns what the caller has to close. */
+  /** Stops retrying. Returns the store if it is open, and the caller must then close it. */
   public @Nullable S end() {
     lock.lock();
     try {

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Runs tasks one after the other, each on a thread that happened to submit one, without a lock: who
- * submits while another thread is running just leaves the task behind.
+ * Runs tasks one at a time, without a lock or a dedicated thread. A thread that submits a task runs
+ * it, unless another thread is already draining the queue.
  */
 public final class Serial {
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
@@ -18,9 +18,8 @@ public final class Serial {
   private final Consumer<Throwable> onFailure;
 
   /**
-   * Makes a runner.
-   *
-   * @param onFailure is told, in turn, what a task threw; the tasks after it still run
+   * Creates an executor that passes a task's exception to {@code onFailure} and then runs the next
+   * task.
    */
   public Serial(Consumer<Throwable> onFailure) {
     this.onFailure = onFailure;
@@ -33,7 +32,7 @@ public final class Serial {
     }
     do {
       Runnable next = queue.poll();
-      // Each increment follows its add, so there is one.
+      // Each task is queued before it is counted, so the queue cannot be empty.
       assert next != null;
       try {
         next.run();

@@ -17,7 +17,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The JVM's own clocks, threads and randomness. The one place in core that touches them. */
+/** The JVM's real clocks, threads and randomness. No other class in core uses them directly. */
 public final class SystemEnvironment implements Environment {
   private static final int MAX_WORKERS = 1024;
 
@@ -36,10 +36,8 @@ public final class SystemEnvironment implements Environment {
   }
 
   /**
-   * Starts a timer thread and an executor: of virtual threads where the JVM has them, else of
-   * daemon threads that end after a minute without work.
-   *
-   * @return the environment
+   * Starts a timer thread and an executor. The executor uses virtual threads if the JVM has them,
+   * and otherwise daemon threads that end after an idle minute.
    */
   public static SystemEnvironment create() {
     ScheduledThreadPoolExecutor timers =
@@ -84,7 +82,7 @@ public final class SystemEnvironment implements Environment {
     return () -> cancel(future);
   }
 
-  /** A method of its own, so that BlockHound can allow the timer queue's lock by name. */
+  /** Exists as a separate method so that a BlockHound rule can allow the timer queue's lock. */
   private static void cancel(Future<?> timer) {
     timer.cancel(false);
   }
@@ -101,7 +99,8 @@ public final class SystemEnvironment implements Environment {
 
   @Override
   public double randomUnit() {
-    // Early refresh draws one per hit, and SecureRandom takes a lock shared by the whole JVM.
+    // Early refresh needs a random number for every hit, and SecureRandom takes a lock shared by
+    // the whole JVM.
     return ThreadLocalRandom.current().nextDouble();
   }
 

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts messages to the way that a cache, an engine or a lock is configured.
+ * Translates the option names in messages into the names that the user configures.
  *
  * <p>Messages are written for plain Java. Their <em>terms</em> are the names of builder methods,
  * such as {@code maxWait}, and the constants of this class. A subclass gives a term another name,
@@ -35,12 +35,15 @@ public class Wording {
 
   protected Wording() {}
 
-  /** Returns the wording for what this thread is building. */
+  /** Returns the wording of the enclosing {@link #build} call, or {@link #JAVA} outside one. */
   public static Wording ofBuild() {
     return Objects.requireNonNullElse(BUILDING.get(), JAVA);
   }
 
-  /** Calls a builder, whose product keeps this wording. Builders have no public option for it. */
+  /**
+   * Runs a builder so that the object it creates uses this wording. A thread-local carries the
+   * wording, because builders have no public option for it.
+   */
   public final <T> T build(Supplier<T> builder) {
     Wording outer = BUILDING.get();
     BUILDING.set(this);
@@ -51,17 +54,20 @@ public class Wording {
     }
   }
 
-  /** Returns the user's name for a term, or null if it does not apply. Other words stay. */
+  /**
+   * Returns the user's name for a term, or null if it does not apply. Returns any other word
+   * unchanged.
+   */
   protected @Nullable String name(String term) {
     return term.equals("overloadExceptions") ? null : term;
   }
 
-  /** Says in whole sentences what callers get while Redis is unreachable. */
+  /** Returns sentences for the log that say how calls behave while Redis is unreachable. */
   public String outage() {
     return "Each process loads keys independently.";
   }
 
-  /** Whether the engine's keys say where the values are stored. */
+  /** Returns whether the engine's keys are the Redis keys under which the values are stored. */
   public boolean hasRedisKeys() {
     return true;
   }

@@ -2,7 +2,8 @@
  * The engine. Not for use from outside: no compatibility is promised.
  *
  * <ul>
- *   <li>{@code Serial} runs tasks one at a time without a lock, and {@code Deadlines} ends waits.
+ *   <li>{@code Serial} runs tasks one at a time without a lock, and {@code Deadlines} times out
+ *       commands.
  *   <li>{@code Events} notifies listeners, and {@code Limits} checks the ranges of options.
  *   <li>{@code SystemEnvironment} supplies real clocks and threads. Without virtual threads, its
  *       executor is a {@code WorkerPool}.

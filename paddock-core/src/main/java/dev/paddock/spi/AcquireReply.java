@@ -140,7 +140,7 @@ public record AcquireReply(
     CONFIRMATION
   }
 
-  /** Checks the values. */
+  /** Rejects a null status or reason. */
   public AcquireReply {
     requireNonNull(status, "status");
     requireNonNull(reason, "reason");

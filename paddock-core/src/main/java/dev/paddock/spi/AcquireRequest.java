@@ -74,7 +74,7 @@ public record AcquireRequest(
         0);
   }
 
-  /** What counts as fresh enough to be returned instead of a lease. */
+  /** Decides whether the store returns its value or grants a lease to replace it. */
   public enum Mode {
     /** A fresh value is returned. */
     NORMAL,

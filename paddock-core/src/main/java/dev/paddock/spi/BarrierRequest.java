@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     skew between servers; not negative
  * @param ttlMillis the minimum time for which the timestamp is kept; at least 1
  */
-// Nobody compares requests.
+// Requests are never compared, so array equality does not matter.
 @SuppressWarnings("ArrayRecordComponent")
 public record BarrierRequest(
     StoreKey key, byte[] space, String label, long aheadMillis, long ttlMillis) {

@@ -30,11 +30,14 @@ public record FillRequest(
    * gone but its receipt is still there, another client must have deleted the value.
    */
   public enum Receipt {
-    /** Nothing is left. */
+    /** No receipt is written. */
     NONE,
-    /** A receipt is left if another process waits for the load, or if the key has had one. */
+    /**
+     * A receipt is written if another process waits for the load, or if the key had a receipt
+     * before.
+     */
     IF_AWAITED,
-    /** A receipt is left. */
+    /** A receipt is always written. */
     ALWAYS,
     /** The receipt marks the value as unconfirmed, so that a caller that has missed loads again. */
     UNCONFIRMED

@@ -18,7 +18,7 @@ import java.util.Arrays;
 public record Invalidation(
     Kind kind, String cache, StoreKey target, long marginMillis, long markerTtlMillis) {
 
-  /** What is invalidated. */
+  /** The scope of an invalidation. */
   public enum Kind {
     /** One key. */
     KEY,
@@ -29,9 +29,8 @@ public record Invalidation(
   }
 
   /**
-   * Returns the target without its space.
-   *
-   * @return the formatted key, the tag in UTF-8, or no bytes
+   * Returns the target without the cache's prefix: the formatted key, the tag in UTF-8, or no
+   * bytes.
    */
   public byte[] subject() {
     return Arrays.copyOfRange(target.bytes(), target.space().length, target.bytes().length);

@@ -17,7 +17,6 @@ public interface LeaseExpiry {
    * longest lease. The lease may expire late, but never early. It is called only after the holder
    * has stopped using the lease, and may be called repeatedly.
    *
-   * @param name the lock
    * @param owner the owner from the {@link LeaseRequest}
    * @param millis at least 1
    * @return false if the lease is not this owner's

@@ -9,7 +9,6 @@ import static java.util.Objects.requireNonNull;
 /**
  * One attempt to acquire a lease.
  *
- * @param name the lock
  * @param owner 32 hexadecimal digits, unique to this request; the store uses it to recognize a
  *     resent request
  * @param leaseMillis how long the lease should last, within the store's limits

@@ -77,7 +77,6 @@ public interface LeaseStore {
    * Makes a lease last for at least the given time from now. It keeps the token, never shortens or
    * recreates the lease, and is idempotent. The time can differ from call to call.
    *
-   * @param name the lock
    * @param owner the owner from the {@link LeaseRequest}
    * @param token the lease's fencing token
    * @param leaseMillis at least 1
@@ -90,7 +89,6 @@ public interface LeaseStore {
    * an acquire with an unknown outcome has created or may still create. Paddock retries it after a
    * failure.
    *
-   * @param name the lock
    * @param owner the owner from the {@link LeaseRequest}
    * @return true if this call freed the lease; false if the lease was not this owner's, which
    *     Paddock reports as a lost lease. A resent release must not return false because its first
@@ -102,9 +100,7 @@ public interface LeaseStore {
    * Subscribes to notifications that a lock may be free. They only shorten waits, because Paddock
    * also polls.
    *
-   * @param name the lock
    * @param onHint runs for each notification, on any thread; does not block or throw
-   * @return the subscription
    */
   HintSubscription subscribe(String name, Runnable onHint);
 

@@ -16,7 +16,6 @@ public interface LeaseStoreProvider {
    * Creates a factory for the URI, without connecting.
    *
    * @param uri the URI, which may include credentials
-   * @return the factory
    * @throws IllegalArgumentException if the URI is malformed; the message must not contain the
    *     password
    */

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  */
 public interface LossWatch {
 
-  /** What the store has noticed. */
+  /** How certain the loss is. */
   enum Signal {
     /** The lease may be lost. Paddock checks immediately by extending it. */
     SUSPECT,
@@ -23,7 +23,6 @@ public interface LossWatch {
   /**
    * Starts watching a granted lease.
    *
-   * @param name the lock
    * @param owner the owner from the {@link LeaseRequest}
    * @param onSignal receives each signal, on any thread; does not block or throw
    * @return an action that stops the watch; it must be idempotent and must not block or throw

@@ -36,7 +36,7 @@ public interface MarkerStore {
   record Marker(long version, long barrierMillis, long logLength, long ttlMillis, long nowMillis) {}
 
   /**
-   * The end of a cache's log of tag invalidations.
+   * The latest entries in a cache's log of tag invalidations.
    *
    * @param version the version of the cache's marker, or {@link #NO_VERSION}
    * @param length the number of tag invalidations under this version
@@ -45,10 +45,7 @@ public interface MarkerStore {
    */
   record TagLog(long version, long length, boolean complete, Set<Integer> hashes) {
     /**
-     * Returns the log entry for a tag.
-     *
-     * @param label the tag's {@link BarrierRequest#label()}
-     * @return its CRC-32
+     * Returns the log entry for a tag, which is the CRC-32 of its {@link BarrierRequest#label()}.
      */
     public static int hash(String label) {
       CRC32 crc = new CRC32();
@@ -68,21 +65,14 @@ public interface MarkerStore {
   }
 
   /**
-   * Returns the version of a marker that was read as an entry.
-   *
-   * @param marker the entry
-   * @return its epoch, or its timestamp if it was raised without an epoch
+   * Returns the version of a marker that was read as an entry. That is its epoch, or its timestamp
+   * if it has no epoch.
    */
   static long versionOf(StoredEntry marker) {
     return marker.epoch() == StoredEntry.NO_EPOCH ? marker.loadStartMillis() : marker.epoch();
   }
 
-  /**
-   * Reads a marker without changing it.
-   *
-   * @param key see {@link BarrierRequest#keyOf}
-   * @return its state
-   */
+  /** Reads a marker without changing it. {@link BarrierRequest#keyOf} gives its key. */
   CompletionStage<Marker> read(StoreKey key);
 
   /**
@@ -95,8 +85,8 @@ public interface MarkerStore {
   CompletionStage<Marker> keep(BarrierRequest request);
 
   /**
-   * Appends a tag to its cache's log, and keeps the cache's marker. Must complete before the tag's
-   * marker is raised.
+   * Appends a tag to its cache's log, and {@linkplain #keep creates or extends} the cache's marker.
+   * Must complete before the tag's marker is raised.
    *
    * @param request the request that will raise the tag's marker
    * @return the state of the cache's marker afterwards

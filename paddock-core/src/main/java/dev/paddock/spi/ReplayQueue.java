@@ -39,7 +39,10 @@ public final class ReplayQueue<T> {
   private static final long BATCH_PAUSE_NANOS = 10_000_000L;
   private static final long RETRY_NANOS = 500_000_000L;
 
-  /** Each add creates a new one, so that an attempt sent before the add cannot remove it. */
+  /**
+   * A queued command. Each {@code add} creates a new entry, so that the success of an earlier
+   * attempt cannot remove it.
+   */
   private final class Entry {
     final T target;
     final int rank;
@@ -87,7 +90,6 @@ public final class ReplayQueue<T> {
   /**
    * Queues a command, replacing any other for the same target.
    *
-   * @param target what the command applies to
    * @param send starts one attempt without blocking; its stage must eventually complete
    * @return false if the queue is full or closed
    */
@@ -135,7 +137,6 @@ public final class ReplayQueue<T> {
   /**
    * Prepares for a command that is about to be sent outside the queue.
    *
-   * @param target what the command applies to
    * @return to be run if the command succeeds; removes what was queued before this call
    */
   public Runnable supersede(T target) {
@@ -181,7 +182,6 @@ public final class ReplayQueue<T> {
   /**
    * Sends a target's command now, or joins the attempt in progress.
    *
-   * @param target what the command applies to
    * @return the outcome of the attempt; already complete if the target is not queued
    */
   public CompletableFuture<@Nullable Void> replay(T target) {
@@ -237,7 +237,7 @@ public final class ReplayQueue<T> {
   /**
    * Replays the queue now and without pauses, giving up on a shard when a whole batch fails.
    *
-   * @return completes normally when that has ended, whatever is left
+   * @return a future that completes normally after these attempts, even if commands remain queued
    */
   public CompletableFuture<Void> flush() {
     lock.lock();

@@ -110,12 +110,7 @@ public final class StoredEntry {
     this.payload = entry.payload;
   }
 
-  /**
-   * Returns a copy with another load start.
-   *
-   * @param millis store time; not negative
-   * @return the copy, which shares the payload
-   */
+  /** Returns a copy with another {@link #loadStartMillis()}. It shares the payload. */
   public StoredEntry withLoadStart(long millis) {
     return new StoredEntry(this, millis, markerVersions);
   }
@@ -138,7 +133,8 @@ public final class StoredEntry {
   /**
    * Returns the versions of the {@linkplain MarkerStore markers} that this value depends on.
    *
-   * @return the cache's, then each tag's; empty if the writer recorded none
+   * @return the version of the cache's marker, followed by one for each tag; empty if the writer
+   *     recorded none
    */
   public List<Long> markerVersions() {
     return markerVersions;

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link CacheAside} of every client. It checks the arguments. */
+/**
+ * Implements {@link CacheAside} for all Redis clients. It checks the arguments, and delegates each
+ * call to a read or write operation.
+ */
 public final class AsideFront<K, V> implements CacheAside<K, V> {
   private static final Duration SHORTEST = Duration.ofMillis(1);
 
@@ -45,7 +48,7 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
     return read(key, requireNonNull(policy, "policy"), null, loader);
   }
 
-  @SuppressWarnings("unchecked") // The cast that hand-written code has too.
+  @SuppressWarnings("unchecked") // Hand-written cache-aside code needs the same cast.
   private <T extends V, E extends Exception> @Nullable T read(
       K key, ValuePolicy<? super T> policy, @Nullable Duration timeToLive, ValueLoader<T, E> loader)
       throws E {

@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One get: the application's own read and, after a miss, a {@link ClaimLoop}. */
+/**
+ * Runs one {@code get}. It reads through the application's client, and enters a {@link ClaimLoop}
+ * after a miss.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class AsideRead<V, E extends Exception> {
   private final AsideKey<V> key;
@@ -32,7 +35,8 @@ final class AsideRead<V, E extends Exception> {
   private final ValueLoader<? extends V, E> loader;
 
   /**
-   * Whether the caller's read was answered with a miss, after which the application would write.
+   * Whether Redis answered the first read with a miss. Only then would hand-written code store a
+   * value.
    */
   private boolean missed;
 
@@ -117,7 +121,10 @@ final class AsideRead<V, E extends Exception> {
     }
   }
 
-  /** Redis may still hold a value that this process has failed to delete or replace. */
+  /**
+   * Waits for this process's pending writes of the key, because Redis may still hold the value that
+   * they delete or replace.
+   */
   private void awaitOwnWrites() {
     Writes writes = coordinator.writes();
     if (writes.isIdle()) {
@@ -135,10 +142,9 @@ final class AsideRead<V, E extends Exception> {
     }
   }
 
-  @SuppressWarnings(
-      "unchecked") // Without a backoff, only a failure of this call site is passed on.
+  @SuppressWarnings("unchecked") // Only a checked exception from the same call site is rethrown.
   private @Nullable V claim(AppKey.@Nullable Hit<V> due) throws E {
-    // Each call site has a loader class of its own, and its only known argument is the key.
+    // The loader's class identifies the call site. No argument is known apart from the key.
     Supplier<Claimant> caller = () -> key.claimant().calling(loader.getClass(), List.of());
     try {
       return new ClaimLoop<>(key, caller, OpenLoad.current(), due).<E>get(this::load);
@@ -166,10 +172,12 @@ final class AsideRead<V, E extends Exception> {
         result.write();
       }
     } else if (load.followsEviction() && key.timing() == Timing.AT_COMMIT) {
-      // A fill would come before the transaction's queued change, and so be lost.
+      // A fill would reach Redis before the transaction's queued write, which would then overwrite
+      // it.
       result.write();
     } else if (load.changedItsKey()) {
-      // Its own change may have fenced the fill. Without Paddock, the result would be written last.
+      // The loader's own write may have revoked the lease. Write the result anyway, as hand-written
+      // code would.
       key.quietly(result::write);
     } else if (key.isDirect()) {
       fill(load, result);

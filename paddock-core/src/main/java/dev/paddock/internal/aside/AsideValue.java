@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  /** Counted by class, because an application may create a cache-aside for each call. */
+  /**
+   * Serialization failures per value class. The counts are static, because an application may
+   * create a cache-aside for each call.
+   */
   private static final ClassValue<AtomicLong> FAILURES =
       new ClassValue<>() {
         @Override
@@ -48,12 +51,12 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     unlessUnserializable(this::set);
   }
 
-  /** Returns whether it has written. */
+  /** Overwrites the key, and returns whether the value was written. */
   boolean replace() {
     return guarded(this::set);
   }
 
-  /** Returns whether it has written. */
+  /** Returns whether the value was written. */
   boolean writeIfAbsent() {
     return guarded(() -> key.writeIfAbsent(value, timeToLive));
   }
@@ -71,7 +74,10 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     }
   }
 
-  /** Serializers throw all kinds of exceptions, so only serializing again tells whose one it is. */
+  /**
+   * Runs a write, and returns false if it failed in the serializer. Serializers throw all kinds of
+   * exceptions, so the only way to find out is to serialize the value again.
+   */
   private boolean unlessUnserializable(BooleanSupplier write) {
     try {
       return write.getAsBoolean();

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** One delete of several keys. Each is a write of its own, but a batch shares its commands. */
+/**
+ * Deletes several keys. The engine tracks each key as a separate write, but the commands are sent
+ * in batches.
+ */
 final class BatchDelete<V> {
   private static final int BATCH = 250;
 

@@ -24,12 +24,12 @@ public interface KeyWriter<V> {
   /** Deletes some keys of the same cache-aside with the application's own command. */
   void delete(List<KeyWriter<V>> keys);
 
-  /** Takes this key as a pattern, and deletes what matches with the application's own commands. */
+  /** Treats this key as a pattern, and deletes the matching keys with the application's client. */
   void deleteMatching();
 
   Deleter deleter();
 
-  /** Starts some writes on a deleter that may join their first commands into one. */
+  /** Starts several writes with a deleter that may combine their first commands into one. */
   default CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
     return writes.apply(deleter());
   }
@@ -40,15 +40,15 @@ public interface KeyWriter<V> {
   }
 
   /**
-   * Called before each write. Returns true, having revoked the ranges' leases, if a replay might
-   * reach another tenant's key, or one whose change was rolled back.
+   * Revokes the ranges' leases and returns true if the coming write must never be replayed. That is
+   * the case if a replay could reach another tenant's key, or repeat a change that was rolled back.
    *
-   * @param revokes false for a put that needs no revocation before it
+   * @param revokes false to skip the revocation, for a put that needs none
    */
   default boolean revokeWithoutReplay(List<KeyRange> ranges, boolean revokes) {
     return false;
   }
 
-  /** Stops the loads of a write's ranges without waiting, while protection is off. */
+  /** Revokes the ranges' leases without waiting for the reply. Used while protection is off. */
   void revokeInBackground(List<KeyRange> ranges);
 }

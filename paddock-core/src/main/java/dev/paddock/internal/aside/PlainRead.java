@@ -10,7 +10,7 @@ import dev.paddock.internal.claim.Observation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One get without protection: the commands of hand-written code.
+ * Runs one {@code get} without protection, sending the same commands as hand-written code.
  *
  * @param observation null unless the call is measured
  */

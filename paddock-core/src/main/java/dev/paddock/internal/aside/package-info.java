@@ -4,7 +4,8 @@
  */
 
 /**
- * Cache-aside on an application's own keys: a front on {@code claim}, for Java and Spring.
+ * Cache-aside on an application's own keys, for plain Java and Spring. It builds on the {@code
+ * claim} package.
  *
  * <p>{@code AsideRead} reads, or {@code PlainRead} while protection is off, and {@code AsideWrite}
  * writes. Each Redis client implements {@code AsideKey} and {@code KeyWriter}.

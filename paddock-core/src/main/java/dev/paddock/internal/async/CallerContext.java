@@ -65,8 +65,8 @@ public final class CallerContext {
   }
 
   /**
-   * Returns a task's result from within this context. Decorators usually clear the context
-   * afterwards, so none runs on a thread that has it already.
+   * Runs a task in this context and returns its result. Skips the decorator on a thread that
+   * already has the context, because decorators usually clear it afterwards.
    */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Thread thread = Thread.currentThread();

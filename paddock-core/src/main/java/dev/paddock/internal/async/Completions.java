@@ -11,13 +11,13 @@ import java.util.concurrent.ExecutionException;
 public final class Completions {
   private Completions() {}
 
-  /** Strips the wrappers of dependent stages. */
+  /** Removes any {@link CompletionException} wrappers. */
   public static Throwable unwrap(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? unwrap(cause) : failure;
   }
 
-  /** Also strips the wrapper of {@code Future.get}. */
+  /** Removes any {@link CompletionException} and {@link ExecutionException} wrappers. */
   public static Throwable unwrapAll(Throwable failure) {
     Throwable inner = unwrap(failure);
     Throwable cause = inner.getCause();

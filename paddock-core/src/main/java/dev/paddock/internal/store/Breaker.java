@@ -22,23 +22,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps callers from waiting for a store that does not answer: after a few commands in a row
- * without an answer, what callers would wait for is not sent any more, until a command of the
- * breaker's own is answered. A store that fails at once costs nobody a wait, and does not open it.
- * Each shard is judged by itself. Thread-safe.
+ * A circuit breaker for each shard of the store. It opens after three consecutive timeouts, so that
+ * callers stop waiting for that shard, and closes when a probe or another command gets a reply.
+ * Immediate errors do not open it, because they delay nobody. While it is open, reads and fills are
+ * skipped. Writes and releases are still sent, because a skipped invalidation could not be
+ * repaired. Thread-safe.
  */
 final class Breaker {
   static final int UNANSWERED = 3;
 
-  /** Between two tries of its own; each is drawn between half of it and one and a half. */
+  /** The average delay between probes. Jitter varies it by up to 50% either way. */
   static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Probes of the application's client each take a thread and perhaps a pooled connection. */
+  /**
+   * Limits the probes through the application's client, because each takes a thread and perhaps a
+   * pooled connection.
+   */
   private static final int MAX_OPEN_CLIENT_SHARDS = 32;
 
   private static final long CLIENT_PROBE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** A shard as the application's own client reaches it, which is judged apart from the store's. */
+  /**
+   * Identifies a shard as seen by the application's client, which has a circuit separate from that
+   * of Paddock's connection.
+   */
   record ClientShard(int number) {}
 
   private final Environment env;
@@ -46,7 +53,7 @@ final class Breaker {
   private final FillStore store;
   private final Deadlines deadlines;
 
-  /** The shards that have not answered of late; none as a rule. */
+  /** The shards that have timed out since their last reply; normally empty. */
   private final ConcurrentHashMap<Object, Shard> troubled = new ConcurrentHashMap<>();
 
   private volatile boolean stopped;
@@ -58,7 +65,7 @@ final class Breaker {
     this.deadlines = deadlines;
   }
 
-  /** One shard that has not answered of late. */
+  /** The circuit of a shard that has timed out since its last reply. */
   private static final class Shard {
     final AtomicInteger unanswered = new AtomicInteger();
     final AtomicReference<State> state = new AtomicReference<>(State.TROUBLED);
@@ -81,7 +88,6 @@ final class Breaker {
     REMOVED
   }
 
-  /** Whether nobody should wait for the shard of a key now. */
   boolean isOpen(StoreKey key) {
     if (troubled.isEmpty()) {
       return false;
@@ -90,12 +96,11 @@ final class Breaker {
     return shard != null && shard.isOpen();
   }
 
-  /** How many shards nobody should wait for now. */
   int openShards() {
     return (int) troubled.values().stream().filter(Shard::isOpen).count();
   }
 
-  /** The store has answered something. */
+  /** Records a reply, which closes the circuit of the key's shard. */
   void answered(String cache, StoreKey key) {
     if (!troubled.isEmpty()) {
       close(store.shardOf(key), cache, key);
@@ -109,7 +114,7 @@ final class Breaker {
     }
   }
 
-  /** A command had no answer in its time. */
+  /** Records a timeout, and opens the circuit if there have been too many in a row. */
   void timedOut(String cache, StoreKey key) {
     Object id = store.shardOf(key);
     Shard shard = troubled.computeIfAbsent(id, unknown -> new Shard());
@@ -140,7 +145,7 @@ final class Breaker {
     return shard != null && shard.cachesThatCarryOn.contains(cache);
   }
 
-  /** A read of the application's own client has timed out. */
+  /** Records that a read through the application's client has timed out. */
   void clientTimedOut(
       ClientShard id,
       String cache,
@@ -184,7 +189,7 @@ final class Breaker {
                 });
   }
 
-  /** Tries no more. */
+  /** Stops probing. */
   void stop() {
     stopped = true;
   }
@@ -193,7 +198,7 @@ final class Breaker {
     if (stopped) {
       return;
     }
-    // So that the processes of a fleet do not come back all at the same moment.
+    // Jitter keeps the processes from all resuming at the same moment.
     long delay = PROBE_NANOS / 2 + Math.floorMod(env.randomLong(), PROBE_NANOS);
     try {
       env.schedule(() -> probe(id, shard, cache, key), delay);
@@ -213,10 +218,11 @@ final class Breaker {
           .read(key)
           .whenComplete(
               (reply, error) -> {
-                // Late is good enough: it answers again.
+                // Even a late reply shows that the shard is responding again.
                 boolean inTime = probe.finish();
                 if (error == null) {
-                  // By whichever server has the key now: this one is not asked for it any more.
+                  // Close the circuit even if another server replied, because the key has then
+                  // moved.
                   close(id, cache, key);
                 } else if (inTime) {
                   scheduleProbe(id, shard, cache, key);

@@ -224,7 +224,9 @@ public final class CacheEvents {
     problems.report(cache, Kind.VALUES_NOT_STORED, key, cause, null);
   }
 
-  /** A load failed, or timed out if {@code error} is null, and its caller will not see that. */
+  /**
+   * Reports a failed load that no caller gets an exception for. The error is null after a timeout.
+   */
   public void refreshFailed(StoreKey key, String cause, @Nullable Throwable error) {
     problems.report(cache, Kind.REFRESH_FAILING, key, cause, error);
   }

@@ -54,7 +54,7 @@ public final class ClientCircuit implements Circuit {
 
   @Override
   public void failed(Throwable failure) {
-    // The client's own text may contain keys and values.
+    // The exception's message may contain keys and values.
     String cause = "the application's read failed with " + failure.getClass().getName();
     engine
         .gateway()

@@ -44,7 +44,7 @@ public final class DroppedKeys {
   }
 
   /**
-   * Records a drop.
+   * Records that a key's invalidation was dropped.
    *
    * @param requeue queues the invalidation of any key, and returns whether there was room
    */
@@ -58,7 +58,10 @@ public final class DroppedKeys {
     current.drops.accumulateAndGet(stripe(key), now(), Math::max);
   }
 
-  /** Whether an entry, read by a call that began at {@code sinceNanos}, may predate a drop. */
+  /**
+   * Returns whether an entry may be older than a dropped invalidation of its key. The call that
+   * read the entry began at {@code sinceNanos}.
+   */
   public boolean outdates(StoreKey key, StoredEntry entry, long sinceNanos) {
     Table current = table.get();
     long droppedAt = current == null ? 0 : current.drops.get(stripe(key));

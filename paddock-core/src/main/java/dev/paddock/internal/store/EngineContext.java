@@ -23,7 +23,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What every layer of one Paddock shares: environment, store access, events and the closed flag.
+ * The state that all layers of one Paddock share: environment, store access, events and the closed
+ * flag.
  */
 public final class EngineContext {
   private static final int MAX_PENDING_CALLS = 250_000;
@@ -86,7 +87,7 @@ public final class EngineContext {
     return new EngineContext(env, store, options, wording, events, problems, closed, stopped);
   }
 
-  /** Names the options of the engine, as opposed to those of a cache. */
+  /** Returns the wording for engine-wide options. Each cache has its own. */
   public Wording wording() {
     return wording;
   }
@@ -103,7 +104,7 @@ public final class EngineContext {
     closed.set(true);
   }
 
-  /** Completes at the end of a close, when timers no longer run. */
+  /** Returns a future that completes when closing has finished and timers no longer run. */
   public CompletableFuture<Boolean> stopped() {
     return stopped;
   }
@@ -147,7 +148,7 @@ public final class EngineContext {
     return events;
   }
 
-  /** Runs a task on the executor; false if that has been shut down. */
+  /** Runs a task on the executor. Returns false if the executor has been shut down. */
   public boolean execute(Runnable task) {
     try {
       env.executor().execute(task);
@@ -157,19 +158,19 @@ public final class EngineContext {
     }
   }
 
-  /** 128 random bits, in hexadecimal. */
+  /** Returns a new lease owner ID: 128 random bits in hexadecimal. */
   public String newOwner() {
     HexFormat hex = HexFormat.of();
     return hex.toHexDigits(env.randomLong()) + hex.toHexDigits(env.randomLong());
   }
 
-  /** 64 random bits, of which the lower half is not all zero. */
+  /** Returns 64 random bits, of which the lower 32 are not all zero. */
   public long newEpoch() {
     long epoch = env.randomLong();
     return (int) epoch == 0 ? epoch + 1 : epoch;
   }
 
-  /** A random number in [0, 1). */
+  /** Returns a random number in [0, 1). */
   public double randomUnit() {
     return env.randomUnit();
   }

@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the store with a deadline on each command. The answer arrives exactly once: a reply, or a
- * {@link StoreException}; never both, never another exception, never nothing.
+ * Sends commands to the store, each with a timeout. A command's callback runs exactly once, with
+ * either the reply or a {@link StoreException}.
  */
 public final class Gateway {
 
@@ -81,20 +81,20 @@ public final class Gateway {
     return env.nanoTime();
   }
 
-  /** How long ago a command last failed; null if none has. */
+  /** Returns the time since a command last failed, or null if none has. */
   public @Nullable Duration sinceFailure() {
     Long failed = failedNanos;
     return failed == null ? null : Duration.ofNanos(env.nanoTime() - failed);
   }
 
-  /** Whether what was sent then has had its time. */
+  /** Returns whether the command timeout has passed since the given time. */
   public boolean isOverdue(long sentNanos) {
     return env.nanoTime() - sentNanos >= timeoutMillis * 1_000_000L;
   }
 
   /**
-   * Sends a command that a caller waits for, and that can be left out: if the store does not answer
-   * these days it fails at once, unsent.
+   * Sends a command that the caller can do without, such as a read. If the circuit breaker is open,
+   * the command fails immediately without being sent.
    */
   public <T> void ask(
       String cache,
@@ -132,9 +132,9 @@ public final class Gateway {
   }
 
   /**
-   * Sends a command.
+   * Sends a command, even if the circuit breaker is open.
    *
-   * @param late takes the reply of a command that had been given up, if it still comes
+   * @param late receives a reply that arrives after the timeout
    */
   public <T> void call(
       String cache,
@@ -178,7 +178,10 @@ public final class Gateway {
     stage.whenComplete(command);
   }
 
-  /** Reads keys in one round trip; each stage is then passed to {@link #ask}. */
+  /**
+   * Reads keys in one round trip; pass each key's stage to {@link #askInBatch} to apply the
+   * timeout.
+   */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
         guards.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
@@ -240,7 +243,7 @@ public final class Gateway {
     store.close();
   }
 
-  /** A command under way: its deadline, and who takes its answer, in one object. */
+  /** A command in progress. It serves as both deadline and completion handler. */
   private final class Command<T> extends Deadlines.Deadline
       implements BiConsumer<@Nullable T, @Nullable Throwable> {
     private final String cache;
@@ -294,7 +297,8 @@ public final class Gateway {
       if (extraTimeouts == 0 || silent == Long.MAX_VALUE) {
         return silent;
       }
-      // Counted from sending, so that it overlaps with any allowance of the store.
+      // The extra time starts when the command is sent, so that it does not add to any extra time
+      // that the store allows.
       long allowance = extraTimeouts * timeoutMillis * 1_000_000L;
       return Math.min(silent, env.nanoTime() - sentNanos - allowance);
     }
@@ -322,7 +326,10 @@ public final class Gateway {
           true);
     }
 
-    /** Takes the answer's receiver, and lets go of what is not needed any more. */
+    /**
+     * Returns the callback and clears the references, because this object may stay in the deadline
+     * queue.
+     */
     private @Nullable StoreCallback<T> take() {
       StoreCallback<T> to = answer;
       answer = null;

@@ -39,9 +39,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that was not opened at the start: is opened in the background, again until that succeeds.
- * Its operations wait for a first attempt that is still running. After that, and until it is open,
- * they fail immediately and have not happened. Thread-safe.
+ * A proxy for a store that is being opened in the background, with retries. Operations wait for the
+ * first attempt to end. If it fails, they fail immediately and without effect until the store is
+ * open. Thread-safe.
  */
 public final class LateStore implements FillStore {
   private final Opening<FillStore> opening;
@@ -55,13 +55,8 @@ public final class LateStore implements FillStore {
   }
 
   /**
-   * Opens a store, now if that works, else in the background. That of a {@link
-   * BackgroundStoreFactory} is opened on demand.
-   *
-   * @param factory opens it
-   * @param env the environment
-   * @param options the time-outs
-   * @return the factory's own store if it could be opened at once
+   * Opens a store and returns it. If that fails, returns a proxy that keeps retrying. A {@link
+   * BackgroundStoreFactory} always gets a proxy, which opens the store on demand.
    */
   public static FillStore open(StoreFactory factory, Environment env, StoreOptions options) {
     Wording wording = Wording.ofBuild();
@@ -88,12 +83,11 @@ public final class LateStore implements FillStore {
     return new LateStore(opening, env, true);
   }
 
-  /** Whether nothing has needed the store yet. */
+  /** Returns true if the store opens on demand and has not been needed yet. */
   public boolean isUnused() {
     return opening.isDeferred();
   }
 
-  /** Whether the store has been opened. */
   public boolean isConnected() {
     return opened() != null;
   }
@@ -188,7 +182,7 @@ public final class LateStore implements FillStore {
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
     FillStore store = opened();
-    // Who watches asks again when told that nothing will come.
+    // The subscriber sees a failed subscription, and retries later.
     return store == null ? NoHints.INSTANCE : store.watch(space, listener);
   }
 
@@ -247,7 +241,10 @@ public final class LateStore implements FillStore {
     return store == null ? env.wallMillis() : store.nowMillis(key);
   }
 
-  /** As old as can be, so that no barrier is missed by what was loaded before it was known. */
+  /**
+   * Returns 0 until the store is open, so that every tag invalidation applies to the values loaded
+   * before then.
+   */
   @Override
   public long earliestMillis(StoreKey key) {
     FillStore store = opened();

@@ -69,7 +69,7 @@ public final class PendingInvalidations {
     replay(hasKey(key) ? List.of(new Target(key, false)) : List.of(), then);
   }
 
-  /** Whether a clear, or the invalidation of one of these tags, is queued. */
+  /** Returns whether a clear, or the invalidation of one of these tags, is queued. */
   public boolean hasTag(List<String> tags) {
     return !queue.isEmpty() && !queuedTags(tags).isEmpty();
   }
@@ -86,7 +86,9 @@ public final class PendingInvalidations {
     replay(targets, then);
   }
 
-  /** A tag invalidation also writes to the log beside the cache's marker. */
+  /**
+   * Checks two shards, because a tag invalidation writes both the tag's marker and the cache's log.
+   */
   private boolean isUnreachable(Target tag) {
     return gateway.isOpen(tag.key) || gateway.isOpen(BarrierRequest.keyOf(space, null));
   }
@@ -116,7 +118,10 @@ public final class PendingInvalidations {
     return queued;
   }
 
-  /** A write inherits an unknown outcome, because the replay may have changed its key. */
+  /**
+   * Creates the exception for a command that a failed replay has blocked. If the replay's outcome
+   * is unknown, so is that of a write, because the replay may have changed its key.
+   */
   private static StoreException notReplayed(Throwable wrapped, boolean write) {
     Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();
     return new StoreException(
@@ -125,7 +130,10 @@ public final class PendingInvalidations {
         write && cause instanceof StoreException failed && failed.mayHaveHappened());
   }
 
-  /** Why a command was not sent. The replay has already reported its own problem. */
+  /**
+   * Marks a command that was not sent because a replay failed. That failure has already been
+   * reported.
+   */
   static final class ReplayFailure extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -34,7 +34,10 @@ public final class Problems {
           Kind.INVALIDATIONS_QUEUED,
           Kind.INVALIDATIONS_OVERFLOWED);
 
-  /** A state other than a backlog also ends after this long, because its end may go unreported. */
+  /**
+   * How long a lasting problem stays listed if its end is never reported. Queued invalidations do
+   * not expire.
+   */
   private static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private record Id(String cache, Kind kind) {}
@@ -93,7 +96,9 @@ public final class Problems {
     return active.containsKey(new Id(cache, kind));
   }
 
-  /** An old failure is left out, but only a success logs the recovery from it. */
+  /**
+   * Returns the problems that have not expired. Expiry is silent: only a success logs a recovery.
+   */
   public List<CacheProblem> current() {
     List<CacheProblem> all = new ArrayList<>();
     active.forEach(

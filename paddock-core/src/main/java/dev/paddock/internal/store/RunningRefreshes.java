@@ -8,13 +8,15 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The early refreshes of all adopted caches of an engine. Each holds up a request that had a hit,
- * so a source that hangs must not get more than a few. Thread-safe; races may admit one more.
+ * Limits the concurrent early refreshes across all adopted caches of an engine. Each refresh delays
+ * a request that had a hit, so a hanging source must not block more than a few. Thread-safe, but a
+ * race may exceed the limit slightly.
  */
 public final class RunningRefreshes {
-  /** One refresh, from its request to its end. */
   public interface Refresh {
-    /** Whether it may never end, and holds no thread. */
+    /**
+     * Returns whether the refresh no longer counts, because it holds no thread and may never end.
+     */
     boolean isForgotten();
   }
 

@@ -57,7 +57,7 @@ final class StoreHealth {
     if (stored) {
       problems.resolve(cache, Kind.STORE_FULL, shard);
     }
-    // A write that failed as an outage began says nothing about the server that is back.
+    // When an outage ends, also forget the writes that were rejected as it began.
     if (problems.resolve(cache, Kind.STORE_UNAVAILABLE, shard) || stored) {
       problems.resolve(cache, Kind.WRITES_REJECTED, shard);
     }

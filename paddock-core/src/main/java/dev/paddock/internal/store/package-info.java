@@ -9,7 +9,7 @@
  *   <li>{@code Gateway} turns each command into exactly one reply or exception, and {@code Breaker}
  *       is its circuit breaker.
  *   <li>{@code CacheEvents} emits events, and {@code Problems} and {@code StoreHealth} report
- *       warnings and health. {@code EngineContext} is what all layers share.
+ *       warnings and health. {@code EngineContext} holds the state that all layers share.
  *   <li>{@code PendingInvalidations} queues failed invalidations. A read of such a key replays
  *       first, so recovery needs no unprotected loads.
  * </ul>
