@@ -17,15 +17,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.context.annotation.Bean;
 
 /**
- * The health indicator {@code paddock} on Spring Boot 3.5, as PaddockHealthAutoConfiguration on 4.
- * It is compiled against Spring Boot 3.5, whose classes of health are not in Spring Boot 4.
+ * Registers the {@code paddock} health indicator on Spring Boot 3. This class is compiled
+ * separately, because Spring Boot 4 has moved the health classes.
  */
 @AutoConfiguration(after = PaddockAutoConfiguration.class)
 @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
 @ConditionalOnBean(Paddock.class)
 @ConditionalOnEnabledHealthIndicator("paddock")
 public final class PaddockHealthBoot3AutoConfiguration {
-  /** Made by Spring. */
   public PaddockHealthBoot3AutoConfiguration() {}
 
   @Bean

@@ -20,6 +20,17 @@ import org.springframework.data.redis.core.RedisTemplate;
  *
  * <p>It needs neither {@code @EnableCaching} nor a cache manager. With {@code
  * paddock.enabled=false}, a cache-aside sends only the template's plain commands.
+ *
+ * <p><b>Startup.</b> A bean that is still starting can use a cache-aside on any thread, and wait
+ * for the result. Such calls have no spans. Listener beans may get their events only once all
+ * singletons exist, and Paddock keeps the first 10,000 for them. Until then, Spring ignores caching
+ * annotations, and {@code Cache.get(key, Callable)} on an adopted cache is unprotected.
+ *
+ * <p><b>Changing the server.</b> If you change the host, port or database of a running Lettuce or
+ * Jedis factory, cache-asides and adopted caches log a warning and reset. No later caller shares an
+ * earlier load, and unconfirmed writes are dropped. They reset at most once a minute, so a further
+ * change leaves them unprotected until that minute is over. With the outbox, evictions and replays
+ * follow the factory instead, and loads are not shared until the application restarts.
  */
 public interface CacheAsideFactory {
   /**

@@ -16,7 +16,6 @@ public final class LoadLimitSettings {
   /** When the permits of a dead instance expire: 100 ms to 1 minute, 3s by default. */
   private @Nullable Duration leaseTime;
 
-  /** Creates settings with all defaults. */
   public LoadLimitSettings() {}
 
   /** {@code permits}: Concurrent loads across all instances: 1 to 1000000, required. */
@@ -24,7 +23,6 @@ public final class LoadLimitSettings {
     return permits;
   }
 
-  /** Sets {@code permits}. */
   public void setPermits(@Nullable Integer permits) {
     this.permits = permits;
   }
@@ -37,7 +35,6 @@ public final class LoadLimitSettings {
     return leaseTime;
   }
 
-  /** Sets {@code lease-time}. */
   public void setLeaseTime(@Nullable Duration leaseTime) {
     this.leaseTime = leaseTime;
   }

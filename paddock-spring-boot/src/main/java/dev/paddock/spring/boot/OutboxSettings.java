@@ -39,7 +39,6 @@ public final class OutboxSettings {
   /** Time between relay polls: 500ms by default. */
   private @Nullable Duration pollInterval;
 
-  /** Creates settings with all defaults. */
   public OutboxSettings() {}
 
   /** {@code enabled}: Record evictions in the database transaction: false by default. */
@@ -47,7 +46,6 @@ public final class OutboxSettings {
     return enabled;
   }
 
-  /** Sets {@code enabled}. */
   public void setEnabled(boolean enabled) {
     this.enabled = enabled;
   }
@@ -57,7 +55,6 @@ public final class OutboxSettings {
     return dataSource;
   }
 
-  /** Sets {@code data-source}. */
   public void setDataSource(@Nullable String dataSource) {
     this.dataSource = dataSource;
   }
@@ -70,7 +67,6 @@ public final class OutboxSettings {
     return otherDataSources;
   }
 
-  /** Sets {@code other-data-sources}. */
   public void setOtherDataSources(List<String> otherDataSources) {
     this.otherDataSources = List.copyOf(otherDataSources);
   }
@@ -83,7 +79,6 @@ public final class OutboxSettings {
     return schemas;
   }
 
-  /** Sets {@code schemas}. */
   public void setSchemas(List<String> schemas) {
     this.schemas = List.copyOf(schemas);
   }
@@ -95,7 +90,6 @@ public final class OutboxSettings {
     return name;
   }
 
-  /** Sets {@code name}. */
   public void setName(@Nullable String name) {
     this.name = name;
   }
@@ -105,7 +99,6 @@ public final class OutboxSettings {
     return table;
   }
 
-  /** Sets {@code table}. */
   public void setTable(@Nullable String table) {
     this.table = table;
   }
@@ -115,7 +108,6 @@ public final class OutboxSettings {
     return retention;
   }
 
-  /** Sets {@code retention}. */
   public void setRetention(@Nullable Duration retention) {
     this.retention = retention;
   }
@@ -125,7 +117,6 @@ public final class OutboxSettings {
     return pollInterval;
   }
 
-  /** Sets {@code poll-interval}. */
   public void setPollInterval(@Nullable Duration pollInterval) {
     this.pollInterval = pollInterval;
   }

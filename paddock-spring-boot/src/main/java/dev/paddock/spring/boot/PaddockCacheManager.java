@@ -19,6 +19,53 @@ import org.springframework.context.ApplicationContextAware;
  * Cache#getNativeCache()} returns the {@link dev.paddock.Cache}, which adds stale values, bulk
  * reads and refreshes.
  *
+ * <p><b>Waiting.</b> A caller gets a stale value, if there is one, rather than an exception. When
+ * its wait runs out, it gets a {@link dev.paddock.FillTimeoutException} even if {@code max-wait} is
+ * not set. An interrupted waiter gets a {@link dev.paddock.PaddockInterruptedException}.
+ *
+ * <p><b>Transactions.</b> Writes normally wait for the commit. A {@code beforeInvocation} eviction,
+ * {@code evictIfPresent} and {@code invalidate} act immediately, and again after the commit. {@code
+ * putIfAbsent} acts immediately.
+ *
+ * <p><b>Keys.</b> If one of a method's several arguments is not data, such as a lambda, every call
+ * is a miss. Leave that argument out with the annotation's {@code key}. A cache that has both
+ * Spring's {@code computePrefixWith} and a custom key format caches nothing. Both cases log a
+ * warning.
+ *
+ * <p><b>Values.</b> Kotlin's {@code lazy} properties are evaluated when a value is stored. On a
+ * hit, collections keep their class, comparator and order, with these exceptions:
+ *
+ * <ul>
+ *   <li>A JDK view or wrapper, or a loaded Hibernate collection, becomes a standard list, set or
+ *       map, which is read-only if the original was. A loaded Hibernate proxy becomes its entity.
+ *   <li>An immutable Guava collection that is declared as a JDK type becomes a read-only JDK
+ *       collection.
+ *   <li>A hash set or map whose copy would iterate differently becomes its linked variant. The
+ *       order of a {@code ConcurrentHashMap} or {@code Hashtable} may change.
+ * </ul>
+ *
+ * <p>A stored value is a miss unless all its classes are among the following:
+ *
+ * <ul>
+ *   <li>common JDK value types and collections, and Spring Data's pages;
+ *   <li>the return types of the cache's methods, and those in {@code paddock.caches.<name>.types};
+ *   <li>classes that this process has stored in the cache or passed to {@code get(key, type)};
+ *   <li>the types of their fields, and subclasses of all these outside the JDK;
+ *   <li>collections and comparators in the application's auto-configuration packages;
+ *   <li>records, enums and {@code Serializable} classes in those packages, if the cache has no
+ *       declared type or an open one such as {@code Object}.
+ * </ul>
+ *
+ * <p>In a native image, subclasses and types that no method declares need {@code
+ * RegisterReflectionForBinding}.
+ *
+ * <p><b>Changing the server.</b> If you change the host, port or database of the running connection
+ * factory, this manager warns and stops caching until the application restarts. Puts, evictions and
+ * replays follow the factory, because other instances may cache in the new database. So do the
+ * other commands of the {@code Paddock} bean, but a {@link dev.paddock.Cache} that you hold
+ * yourself may still answer from its near cache. Locks that have their own connections stay in the
+ * first database.
+ *
  * <p>This class is thread-safe, and does not close its {@link dev.paddock.Paddock}. While Redis is
  * down, reads run the cached method and writes throw.
  */
@@ -37,20 +84,14 @@ public final class PaddockCacheManager implements CacheManager, ApplicationConte
   /**
    * Returns a cache, and creates it if necessary.
    *
-   * @param name not empty and without control characters
-   * @return the cache
-   * @throws IllegalArgumentException if the name is malformed
+   * @throws IllegalArgumentException if the name is empty or has control characters
    */
   @Override
   public Cache getCache(String name) {
     return caches.getCache(name);
   }
 
-  /**
-   * Returns the names of the caches that have been created so far.
-   *
-   * @return the names, sorted
-   */
+  /** Returns the sorted names of the caches that have been created so far. */
   @Override
   public Collection<String> getCacheNames() {
     return caches.getCacheNames();

@@ -20,14 +20,15 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 
-/** The actuator endpoint {@code paddock}, if it is exposed, with the listeners that feed it. */
+/**
+ * Registers the {@code paddock} actuator endpoint and its listeners, if the endpoint is exposed.
+ */
 @AutoConfiguration(after = PaddockAutoConfiguration.class)
 @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
 @ConditionalOnBean(Paddock.class)
 @ConditionalOnAvailableEndpoint(endpoint = PaddockEndpoint.class)
 @Import(ReportListeners.class)
 public final class PaddockEndpointAutoConfiguration {
-  /** Made by Spring. */
   public PaddockEndpointAutoConfiguration() {}
 
   @Bean
@@ -35,7 +36,10 @@ public final class PaddockEndpointAutoConfiguration {
     return new PaddockEndpoint(beans, hotKeys, () -> leasesHeld(beans));
   }
 
-  /** Of those locks that are in use: a look makes none, which would connect. */
+  /**
+   * Returns the leases of existing lock beans only, because creating a lazy one would open a
+   * connection.
+   */
   private static List<Lease> leasesHeld(ConfigurableListableBeanFactory beans) {
     return Beans.existing(beans, LeaseLock.class).stream()
         .flatMap(lock -> lock.held().stream())

@@ -17,15 +17,14 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
 /**
- * The health indicator {@code paddock} on Spring Boot 4. That of Spring Boot 3.5 has the same words
- * in another package: {@code PaddockHealthBoot3AutoConfiguration}.
+ * Registers the {@code paddock} health indicator on Spring Boot 4. {@code
+ * PaddockHealthBoot3AutoConfiguration} does the same on Spring Boot 3.
  */
 @AutoConfiguration(after = PaddockAutoConfiguration.class)
 @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
 @ConditionalOnBean(Paddock.class)
 @ConditionalOnEnabledHealthIndicator("paddock")
 public final class PaddockHealthAutoConfiguration {
-  /** Made by Spring. */
   public PaddockHealthAutoConfiguration() {}
 
   @Bean

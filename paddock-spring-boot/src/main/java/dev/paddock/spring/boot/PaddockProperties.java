@@ -88,7 +88,6 @@ public final class PaddockProperties {
 
   @NestedConfigurationProperty private final OutboxSettings outbox = new OutboxSettings();
 
-  /** Creates properties with all defaults. */
   public PaddockProperties() {}
 
   /** {@code enabled}: Enable Paddock, including its locks, TTLs and outbox: true by default. */
@@ -96,7 +95,6 @@ public final class PaddockProperties {
     return enabled;
   }
 
-  /** Sets {@code enabled}. */
   public void setEnabled(boolean enabled) {
     this.enabled = enabled;
   }
@@ -106,7 +104,6 @@ public final class PaddockProperties {
     return connectTimeout;
   }
 
-  /** Sets {@code connect-timeout}. */
   public void setConnectTimeout(@Nullable Duration connectTimeout) {
     this.connectTimeout = connectTimeout;
   }
@@ -119,7 +116,6 @@ public final class PaddockProperties {
     return commandTimeout;
   }
 
-  /** Sets {@code command-timeout}. */
   public void setCommandTimeout(@Nullable Duration commandTimeout) {
     this.commandTimeout = commandTimeout;
   }
@@ -129,7 +125,6 @@ public final class PaddockProperties {
     return requireRedis;
   }
 
-  /** Sets {@code require-redis}. */
   public void setRequireRedis(boolean requireRedis) {
     this.requireRedis = requireRedis;
   }
@@ -142,7 +137,6 @@ public final class PaddockProperties {
     return reportInterval;
   }
 
-  /** Sets {@code report-interval}. */
   public void setReportInterval(@Nullable Duration reportInterval) {
     this.reportInterval = reportInterval;
   }
@@ -154,7 +148,6 @@ public final class PaddockProperties {
     return allowEndpointSwitch;
   }
 
-  /** Sets {@code allow-endpoint-switch}. */
   public void setAllowEndpointSwitch(boolean allowEndpointSwitch) {
     this.allowEndpointSwitch = allowEndpointSwitch;
   }
@@ -167,7 +160,6 @@ public final class PaddockProperties {
     return trustedAdvice;
   }
 
-  /** Sets {@code trusted-advice}. */
   public void setTrustedAdvice(List<String> trustedAdvice) {
     this.trustedAdvice = List.copyOf(trustedAdvice);
   }
@@ -180,7 +172,6 @@ public final class PaddockProperties {
     return maxConcurrentLoads;
   }
 
-  /** Sets {@code max-concurrent-loads}. */
   public void setMaxConcurrentLoads(@Nullable Integer maxConcurrentLoads) {
     this.maxConcurrentLoads = maxConcurrentLoads;
   }
@@ -193,7 +184,6 @@ public final class PaddockProperties {
     return maxQueuedLoads;
   }
 
-  /** Sets {@code max-queued-loads}. */
   public void setMaxQueuedLoads(@Nullable Integer maxQueuedLoads) {
     this.maxQueuedLoads = maxQueuedLoads;
   }
@@ -206,7 +196,6 @@ public final class PaddockProperties {
     return protectAll;
   }
 
-  /** Sets {@code protect-all}. */
   public void setProtectAll(boolean protectAll) {
     this.protectAll = protectAll;
   }
@@ -219,7 +208,6 @@ public final class PaddockProperties {
     return json;
   }
 
-  /** Sets {@code json}. */
   public void setJson(Json json) {
     this.json = json;
   }
@@ -274,7 +262,6 @@ public final class PaddockProperties {
     /** Value types that no method declares, such as com.example.Post: none by default. */
     private List<String> types = new ArrayList<>();
 
-    /** Creates settings with all defaults. */
     public NamedCacheSettings() {}
 
     /**
@@ -311,7 +298,6 @@ public final class PaddockProperties {
     /** Epoch of fencing tokens, increased when changing the lease store: 0 to 127, 0 by default. */
     private int tokenEpoch;
 
-    /** Creates settings with all defaults. */
     public LeaseSettings() {}
 
     /** {@code holder}: Label of this process in lease inspections: host:pid by default. */
@@ -319,7 +305,6 @@ public final class PaddockProperties {
       return holder;
     }
 
-    /** Sets {@code holder}. */
     public void setHolder(@Nullable String holder) {
       this.holder = holder;
     }
@@ -332,7 +317,6 @@ public final class PaddockProperties {
       return tokenEpoch;
     }
 
-    /** Sets {@code token-epoch}. */
     public void setTokenEpoch(int tokenEpoch) {
       this.tokenEpoch = tokenEpoch;
     }
@@ -342,7 +326,6 @@ public final class PaddockProperties {
       return uri;
     }
 
-    /** Sets {@code uri}. */
     public void setUri(@Nullable String uri) {
       this.uri = uri;
     }
@@ -352,7 +335,6 @@ public final class PaddockProperties {
       return leaseTime;
     }
 
-    /** Sets {@code lease-time}. */
     public void setLeaseTime(Duration leaseTime) {
       this.leaseTime = leaseTime;
     }
@@ -365,7 +347,6 @@ public final class PaddockProperties {
       return renewFor;
     }
 
-    /** Sets {@code renew-for}. */
     public void setRenewFor(Duration renewFor) {
       this.renewFor = renewFor;
     }
@@ -378,7 +359,6 @@ public final class PaddockProperties {
       return namePrefix;
     }
 
-    /** Sets {@code name-prefix}. */
     public void setNamePrefix(String namePrefix) {
       this.namePrefix = namePrefix;
     }
@@ -391,6 +371,9 @@ public final class PaddockProperties {
    * <p>An adopted cache takes {@code time-to-live}, {@code jitter}, {@code early-refresh} and
    * {@code early-refresh-at} only from {@code paddock.caches.<name>}. It ignores the settings that
    * need Paddock's own cache manager, such as {@code serve-stale-for} and the near cache.
+   *
+   * <p>{@code cool-down} does not start when a slow load fails after a waiter has started a second,
+   * <em>hedged</em> load. See {@link dev.paddock.CacheBuilder#coolDown}.
    */
   public static sealed class CacheSettings permits NamedCacheSettings {
     /** Enable the cache: true by default. */
@@ -564,7 +547,6 @@ public final class PaddockProperties {
      */
     private @Nullable Boolean returnWhenQueued;
 
-    /** Creates settings with all defaults. */
     public CacheSettings() {}
 
     /** {@code enabled}: Enable the cache: true by default. */
@@ -572,7 +554,6 @@ public final class PaddockProperties {
       return enabled;
     }
 
-    /** Sets {@code enabled}. */
     public void setEnabled(@Nullable Boolean enabled) {
       this.enabled = enabled;
     }
@@ -585,7 +566,6 @@ public final class PaddockProperties {
       return timeToLive;
     }
 
-    /** Sets {@code time-to-live}. */
     public void setTimeToLive(@Nullable Duration timeToLive) {
       this.timeToLive = timeToLive;
     }
@@ -595,7 +575,6 @@ public final class PaddockProperties {
       return serveStaleFor;
     }
 
-    /** Sets {@code serve-stale-for}. */
     public void setServeStaleFor(@Nullable Duration serveStaleFor) {
       this.serveStaleFor = serveStaleFor;
     }
@@ -608,7 +587,6 @@ public final class PaddockProperties {
       return failSafeFor;
     }
 
-    /** Sets {@code fail-safe-for}. */
     public void setFailSafeFor(@Nullable Duration failSafeFor) {
       this.failSafeFor = failSafeFor;
     }
@@ -618,7 +596,6 @@ public final class PaddockProperties {
       return alwaysFresh;
     }
 
-    /** Sets {@code always-fresh}. */
     public void setAlwaysFresh(@Nullable Boolean alwaysFresh) {
       this.alwaysFresh = alwaysFresh;
     }
@@ -631,7 +608,6 @@ public final class PaddockProperties {
       return jitter;
     }
 
-    /** Sets {@code jitter}. */
     public void setJitter(@Nullable Double jitter) {
       this.jitter = jitter;
     }
@@ -644,7 +620,6 @@ public final class PaddockProperties {
       return earlyRefresh;
     }
 
-    /** Sets {@code early-refresh}. */
     public void setEarlyRefresh(@Nullable Double earlyRefresh) {
       this.earlyRefresh = earlyRefresh;
     }
@@ -657,7 +632,6 @@ public final class PaddockProperties {
       return earlyRefreshAt;
     }
 
-    /** Sets {@code early-refresh-at}. */
     public void setEarlyRefreshAt(@Nullable Double earlyRefreshAt) {
       this.earlyRefreshAt = earlyRefreshAt;
     }
@@ -670,7 +644,6 @@ public final class PaddockProperties {
       return negativeTimeToLive;
     }
 
-    /** Sets {@code negative-time-to-live}. */
     public void setNegativeTimeToLive(@Nullable Duration negativeTimeToLive) {
       this.negativeTimeToLive = negativeTimeToLive;
     }
@@ -683,7 +656,6 @@ public final class PaddockProperties {
       return maxWait;
     }
 
-    /** Sets {@code max-wait}. */
     public void setMaxWait(@Nullable Duration maxWait) {
       this.maxWait = maxWait;
     }
@@ -696,7 +668,6 @@ public final class PaddockProperties {
       return adaptiveWaiting;
     }
 
-    /** Sets {@code adaptive-waiting}. */
     public void setAdaptiveWaiting(@Nullable Boolean adaptiveWaiting) {
       this.adaptiveWaiting = adaptiveWaiting;
     }
@@ -709,7 +680,6 @@ public final class PaddockProperties {
       return confirmLoads;
     }
 
-    /** Sets {@code confirm-loads}. */
     public void setConfirmLoads(@Nullable ConfirmLoads confirmLoads) {
       this.confirmLoads = confirmLoads;
     }
@@ -723,7 +693,6 @@ public final class PaddockProperties {
       return otherwise;
     }
 
-    /** Sets {@code otherwise}. */
     public void setOtherwise(@Nullable Otherwise otherwise) {
       this.otherwise = otherwise;
     }
@@ -736,7 +705,6 @@ public final class PaddockProperties {
       return leaseTime;
     }
 
-    /** Sets {@code lease-time}. */
     public void setLeaseTime(@Nullable Duration leaseTime) {
       this.leaseTime = leaseTime;
     }
@@ -746,7 +714,6 @@ public final class PaddockProperties {
       return leaseFloor;
     }
 
-    /** Sets {@code lease-floor}. */
     public void setLeaseFloor(@Nullable Duration leaseFloor) {
       this.leaseFloor = leaseFloor;
     }
@@ -759,7 +726,6 @@ public final class PaddockProperties {
       return leaseCap;
     }
 
-    /** Sets {@code lease-cap}. */
     public void setLeaseCap(@Nullable Duration leaseCap) {
       this.leaseCap = leaseCap;
     }
@@ -769,7 +735,6 @@ public final class PaddockProperties {
       return renewal;
     }
 
-    /** Sets {@code renewal}. */
     public void setRenewal(@Nullable Boolean renewal) {
       this.renewal = renewal;
     }
@@ -779,7 +744,6 @@ public final class PaddockProperties {
       return maxLoadTime;
     }
 
-    /** Sets {@code max-load-time}. */
     public void setMaxLoadTime(@Nullable Duration maxLoadTime) {
       this.maxLoadTime = maxLoadTime;
     }
@@ -792,7 +756,6 @@ public final class PaddockProperties {
       return softLoadTimeout;
     }
 
-    /** Sets {@code soft-load-timeout}. */
     public void setSoftLoadTimeout(@Nullable Duration softLoadTimeout) {
       this.softLoadTimeout = softLoadTimeout;
     }
@@ -805,7 +768,6 @@ public final class PaddockProperties {
       return hardLoadTimeout;
     }
 
-    /** Sets {@code hard-load-timeout}. */
     public void setHardLoadTimeout(@Nullable Duration hardLoadTimeout) {
       this.hardLoadTimeout = hardLoadTimeout;
     }
@@ -818,7 +780,6 @@ public final class PaddockProperties {
       return coolDown;
     }
 
-    /** Sets {@code cool-down}. */
     public void setCoolDown(@Nullable Duration coolDown) {
       this.coolDown = coolDown;
     }
@@ -831,7 +792,6 @@ public final class PaddockProperties {
       return overloadExceptions;
     }
 
-    /** Sets {@code overload-exceptions}. */
     public void setOverloadExceptions(
         @Nullable List<Class<? extends Throwable>> overloadExceptions) {
       this.overloadExceptions = overloadExceptions;
@@ -845,7 +805,6 @@ public final class PaddockProperties {
       return holdOff;
     }
 
-    /** Sets {@code hold-off}. */
     public void setHoldOff(@Nullable Duration holdOff) {
       this.holdOff = holdOff;
     }
@@ -858,7 +817,6 @@ public final class PaddockProperties {
       return outageTimeToLive;
     }
 
-    /** Sets {@code outage-time-to-live}. */
     public void setOutageTimeToLive(@Nullable Duration outageTimeToLive) {
       this.outageTimeToLive = outageTimeToLive;
     }
@@ -870,7 +828,6 @@ public final class PaddockProperties {
       return maxConcurrentLoads;
     }
 
-    /** Sets {@code max-concurrent-loads}. */
     public void setMaxConcurrentLoads(@Nullable Integer maxConcurrentLoads) {
       this.maxConcurrentLoads = maxConcurrentLoads;
     }
@@ -883,7 +840,6 @@ public final class PaddockProperties {
       return maxQueuedLoads;
     }
 
-    /** Sets {@code max-queued-loads}. */
     public void setMaxQueuedLoads(@Nullable Integer maxQueuedLoads) {
       this.maxQueuedLoads = maxQueuedLoads;
     }
@@ -896,7 +852,6 @@ public final class PaddockProperties {
       return keyPrefix;
     }
 
-    /** Sets {@code key-prefix}. */
     public void setKeyPrefix(@Nullable String keyPrefix) {
       this.keyPrefix = keyPrefix;
     }
@@ -908,7 +863,6 @@ public final class PaddockProperties {
       return compressAbove;
     }
 
-    /** Sets {@code compress-above}. */
     public void setCompressAbove(@Nullable DataSize compressAbove) {
       this.compressAbove = compressAbove;
     }
@@ -921,7 +875,6 @@ public final class PaddockProperties {
       return maxValueSize;
     }
 
-    /** Sets {@code max-value-size}. */
     public void setMaxValueSize(@Nullable DataSize maxValueSize) {
       this.maxValueSize = maxValueSize;
     }
@@ -934,7 +887,6 @@ public final class PaddockProperties {
       return schemaVersion;
     }
 
-    /** Sets {@code schema-version}. */
     public void setSchemaVersion(@Nullable Integer schemaVersion) {
       this.schemaVersion = schemaVersion;
     }
@@ -947,7 +899,6 @@ public final class PaddockProperties {
       return transactionAware;
     }
 
-    /** Sets {@code transaction-aware}. */
     public void setTransactionAware(@Nullable Boolean transactionAware) {
       this.transactionAware = transactionAware;
     }
@@ -960,7 +911,6 @@ public final class PaddockProperties {
       return adopt;
     }
 
-    /** Sets {@code adopt}. */
     public void setAdopt(@Nullable Boolean adopt) {
       this.adopt = adopt;
     }
@@ -973,7 +923,6 @@ public final class PaddockProperties {
       return coordinate;
     }
 
-    /** Sets {@code coordinate}. */
     public void setCoordinate(@Nullable Boolean coordinate) {
       this.coordinate = coordinate;
     }
@@ -986,7 +935,6 @@ public final class PaddockProperties {
       return protection;
     }
 
-    /** Sets {@code protection}. */
     public void setProtection(@Nullable ProtectionMode protection) {
       this.protection = protection;
     }
@@ -999,7 +947,6 @@ public final class PaddockProperties {
       return backgroundRefresh;
     }
 
-    /** Sets {@code background-refresh}. */
     public void setBackgroundRefresh(@Nullable Boolean backgroundRefresh) {
       this.backgroundRefresh = backgroundRefresh;
     }
@@ -1012,7 +959,6 @@ public final class PaddockProperties {
       return nearMaxEntries;
     }
 
-    /** Sets {@code near-max-entries}. */
     public void setNearMaxEntries(@Nullable Long nearMaxEntries) {
       this.nearMaxEntries = nearMaxEntries;
     }
@@ -1022,7 +968,6 @@ public final class PaddockProperties {
       return nearTimeToLive;
     }
 
-    /** Sets {@code near-time-to-live}. */
     public void setNearTimeToLive(@Nullable Duration nearTimeToLive) {
       this.nearTimeToLive = nearTimeToLive;
     }
@@ -1035,7 +980,6 @@ public final class PaddockProperties {
       return tagLag;
     }
 
-    /** Sets {@code tag-lag}. */
     public void setTagLag(@Nullable Duration tagLag) {
       this.tagLag = tagLag;
     }
@@ -1047,7 +991,6 @@ public final class PaddockProperties {
       return tagSkew;
     }
 
-    /** Sets {@code tag-skew}. */
     public void setTagSkew(@Nullable Duration tagSkew) {
       this.tagSkew = tagSkew;
     }
@@ -1060,7 +1003,6 @@ public final class PaddockProperties {
       return loadLimit;
     }
 
-    /** Sets {@code load-limit}. */
     public void setLoadLimit(@Nullable String loadLimit) {
       this.loadLimit = loadLimit;
     }
@@ -1073,7 +1015,6 @@ public final class PaddockProperties {
       return maxQueuedInvalidations;
     }
 
-    /** Sets {@code max-queued-invalidations}. */
     public void setMaxQueuedInvalidations(@Nullable Integer maxQueuedInvalidations) {
       this.maxQueuedInvalidations = maxQueuedInvalidations;
     }
@@ -1086,7 +1027,6 @@ public final class PaddockProperties {
       return returnWhenQueued;
     }
 
-    /** Sets {@code return-when-queued}. */
     public void setReturnWhenQueued(@Nullable Boolean returnWhenQueued) {
       this.returnWhenQueued = returnWhenQueued;
     }

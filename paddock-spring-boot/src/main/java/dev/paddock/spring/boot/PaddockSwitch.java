@@ -14,16 +14,11 @@ package dev.paddock.spring.boot;
  *
  * <p>A switch needs no Redis, and is logged. Callers that are waiting run their method immediately,
  * and loads in progress finish. It lasts until the next switch or a restart. A Spring Cloud refresh
- * can take further protection away, but restores none that a switch has removed. The caches of
- * {@link PaddockCacheManager} are always protected. All methods are thread-safe.
+ * can reduce protection further, but never restores protection that was switched off here. The
+ * caches of {@link PaddockCacheManager} are always protected. All methods are thread-safe.
  */
 public interface PaddockSwitch {
-  /**
-   * Returns a cache's current mode.
-   *
-   * @param cache the name of a cache or cache-aside
-   * @return the mode
-   */
+  /** Returns the current mode of the cache or cache-aside with this name. */
   ProtectionMode get(String cache);
 
   /**
@@ -37,11 +32,7 @@ public interface PaddockSwitch {
    */
   void set(String cache, ProtectionMode mode);
 
-  /**
-   * Switches every cache, whatever its properties and earlier switches say.
-   *
-   * @param mode the new mode
-   */
+  /** Switches every cache, overriding its properties and earlier switches. */
   void setAll(ProtectionMode mode);
 
   /** Returns every cache to the mode that its properties give it. */

@@ -8,19 +8,17 @@ import dev.paddock.Codec;
 import java.lang.reflect.Type;
 
 /**
- * Makes the codecs of cached values, one for each type that a cache holds. A bean of this type
- * takes the place of the strict JSON codecs. Implementations must be thread-safe.
+ * Creates a codec for each type of cached value. Define a bean of this type to replace the default
+ * JSON codecs. Implementations must be thread-safe.
  *
- * <p>The type is named by the application, by the return type of a method or by the property {@code
- * paddock.caches.<name>.types}, never by what is stored.
+ * <p>The type comes from a method's return type or from {@code paddock.caches.<name>.types}, never
+ * from stored data.
  */
 @FunctionalInterface
 public interface ValueCodecs {
   /**
-   * Makes the codec of a type.
+   * Returns a codec for a type that has no type variables.
    *
-   * @param type the type, without variables
-   * @return a codec
    * @throws IllegalArgumentException if values of the type can't be encoded or decoded; the message
    *     says why
    */

@@ -4,14 +4,17 @@
  */
 package dev.paddock.spring.boot.internal;
 
-/** Which of Paddock's Spring artifacts the application depends on, going by their marker files. */
+/** Detects by their marker files which of Paddock's Spring artifacts the application depends on. */
 public final class Artifacts {
   public static final String ADOPT = "META-INF/paddock/adopt";
   public static final String MANAGER = "META-INF/paddock/manager";
 
   private Artifacts() {}
 
-  /** Whether {@code paddock-spring-boot-adopt} is the only reason that this module is present. */
+  /**
+   * Returns whether {@code paddock-spring-boot-adopt} is the only reason that this module is
+   * present.
+   */
   public static boolean adoptsOnly(ClassLoader loader) {
     return loader.getResource(ADOPT) != null && loader.getResource(MANAGER) == null;
   }

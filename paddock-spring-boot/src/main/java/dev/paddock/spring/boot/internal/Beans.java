@@ -27,7 +27,9 @@ public final class Beans {
         .toList();
   }
 
-  /** Remembers a lookup. It holds no lock, so concurrent first callers each run it. */
+  /**
+   * Memoizes a lookup. It takes no lock, so several threads may run the first lookup concurrently.
+   */
   public static <T> Supplier<T> remembered(Supplier<T> lookup) {
     AtomicReference<@Nullable T> known = new AtomicReference<>();
     return () -> {
@@ -41,9 +43,9 @@ public final class Beans {
   }
 
   /**
-   * Runs a lookup on the starting thread, so that no call has to. Returns false if that is too
-   * early, as in a dependency cycle. The caller repeats it once all singletons exist, which reports
-   * a real failure.
+   * Creates a bean eagerly on the startup thread, so that a later call does not have to. Returns
+   * false if that fails, as in a dependency cycle. The caller must then retry once all singletons
+   * exist, when a real failure is reported.
    */
   public static boolean fetchAhead(Supplier<?> lookup) {
     try {

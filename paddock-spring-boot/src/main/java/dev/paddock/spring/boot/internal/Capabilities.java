@@ -17,7 +17,7 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** What the application's versions of Spring and its Redis client can do. */
+/** Detects the features of the application's Spring and Redis client versions. */
 public final class Capabilities {
   public static final String LISTENER =
       "org.springframework.transaction.TransactionExecutionListener";
@@ -27,18 +27,20 @@ public final class Capabilities {
   /** Spring caches the results of futures and publishers. Since Spring Boot 3.2. */
   public static final boolean ASYNC_RESULTS = has(Cache.class, "retrieve");
 
-  /** The interceptor has methods for {@code sync} and asynchronous lookups. Since 3.4. */
+  /**
+   * The interceptor has methods for {@code sync} and asynchronous lookups. Since Spring Boot 3.4.
+   */
   public static final boolean LOOKUP_HOOKS = has(CacheAspectSupport.class, "doRetrieve");
 
-  /** {@code Cache.get(key, Callable)} reaches the writer as one call. Since 3.4. */
+  /** {@code Cache.get(key, Callable)} reaches the writer as one call. Since Spring Boot 3.4. */
   public static final boolean WRITER_LOADS =
       Arrays.stream(RedisCacheWriter.class.getMethods())
           .anyMatch(method -> method.getName().equals("get") && method.getParameterCount() == 5);
 
-  /** Transaction managers take the listener that the outbox needs. Since 3.2. */
+  /** Transaction managers take the listener that the outbox needs. Since Spring Boot 3.2. */
   public static final boolean TRANSACTION_LISTENERS = isPresent(LISTENER);
 
-  /** Lettuce is recent enough for Paddock's own connections. Since 3.5. */
+  /** Lettuce is recent enough for Paddock's own connections. Since Spring Boot 3.5. */
   public static final boolean OWN_LETTUCE_CONNECTIONS = isPresent(LETTUCE_OPTION);
 
   /** Why Spring's cache interceptor cannot be replaced, or null if it can. */
@@ -59,7 +61,9 @@ public final class Capabilities {
 
   private Capabilities() {}
 
-  /** Paddock's own cache manager is tested only from Spring Boot 3.5, whatever else would link. */
+  /**
+   * Returns true from Spring Boot 3.5, the oldest version on which Paddock's own manager is tested.
+   */
   public static boolean supportsOwnManager() {
     return !String.valueOf(SpringBootVersion.getVersion()).matches("(2|3\\.[0-4])\\..*");
   }
@@ -72,7 +76,10 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /** A write that Paddock does not know of would revoke no lease. */
+  /**
+   * Describes a writer method that Paddock does not know, if any. Such a method could change a key
+   * without revoking its leases.
+   */
   static Optional<String> unknownCommand(Class<?> writer) {
     Set<String> known =
         Set.of(

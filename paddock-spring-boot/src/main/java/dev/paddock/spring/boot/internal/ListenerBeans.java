@@ -16,8 +16,8 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * The listener beans of an engine that may open before they exist. They are not fetched ahead,
- * because they and their meter registry may depend on the bean that is starting.
+ * Buffers an engine's events until its listener beans exist. The beans are not created eagerly,
+ * because they or their meter registry may depend on the bean that is starting.
  */
 public final class ListenerBeans<L> {
   private static final int MAX_EARLY_EVENTS = 10_000;
@@ -36,8 +36,8 @@ public final class ListenerBeans<L> {
   }
 
   /**
-   * Returns what an engine registers: the beans, or until they exist a relay that calls {@link
-   * #emit}.
+   * Returns the listeners to register with an engine. Until the beans exist, that is the given
+   * relay, which must call {@link #emit}.
    */
   public List<L> orRelay(L relay) {
     List<L> known = listeners;
@@ -84,7 +84,7 @@ public final class ListenerBeans<L> {
     action.accept(known);
   }
 
-  /** Looks the listeners up, and passes on what they have missed. */
+  /** Looks up the listener beans, and delivers the buffered events. */
   public void start() {
     List<L> found = provider.orderedStream().toList();
     while (true) {

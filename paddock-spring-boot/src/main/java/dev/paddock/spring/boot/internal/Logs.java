@@ -9,7 +9,9 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Loggers are named after the public package, so that logging settings outlast a class's moves. */
+/**
+ * Names loggers after the public package, so that moving a class does not break logging settings.
+ */
 public final class Logs {
   public static final String PREFIX = "dev.paddock.spring.boot.";
 

@@ -4,5 +4,5 @@
  */
 package dev.paddock.spring.boot.internal;
 
-/** Marks Paddock's own manager and its caches, in which there is nothing to adopt. */
+/** Marks Paddock's own cache manager and its caches, so that adoption skips them. */
 public interface NativeCaching {}

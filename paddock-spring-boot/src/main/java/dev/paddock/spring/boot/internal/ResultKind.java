@@ -24,7 +24,10 @@ public enum ResultKind {
   PUBLISHER,
   SUSPENDING,
 
-  /** Spring's own lookups and puts disagree about such a result, so it is left to Spring. */
+  /**
+   * A result that Spring's lookups and puts treat inconsistently. Paddock leaves such methods
+   * alone.
+   */
   UNSUPPORTED;
 
   private static final Map<Method, ResultKind> KNOWN = new ConcurrentReferenceHashMap<>();

@@ -32,8 +32,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * All access to the private members of Spring and of the application's cache classes. A member that
- * is missing gets one warning, which says what is lost.
+ * Holds all reflective access to private members of Spring and of the application's cache classes.
+ * If a member is missing, it logs one warning that names the consequence.
  */
 public final class SpringInternals {
   public static final String DEFAULT_WRITER =
@@ -139,7 +139,7 @@ public final class SpringInternals {
                 "background writes are neither ordered nor replayed"));
   }
 
-  /** Whether a default writer may lock its cache while it loads a value. */
+  /** Returns whether a default writer may lock its cache while it loads a value. */
   public static boolean mayLock(RedisCacheWriter writer) {
     return !Duration.ZERO.equals(
         read(
@@ -221,9 +221,9 @@ public final class SpringInternals {
   }
 
   /**
-   * Adds to the initializer of each new EntityManager, if the bean is one of Spring's factories.
+   * Registers a listener for each new EntityManager, if the bean is one of Spring's JPA factories.
    */
-  @SuppressWarnings("unchecked") // The factory passes it nothing but an EntityManager.
+  @SuppressWarnings("unchecked") // The factory only ever passes an EntityManager.
   public static void onEntityManager(Object bean, Consumer<Object> listener) {
     for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {
       if (type.getName().equals(JPA_FACTORY)) {

@@ -12,7 +12,10 @@ import dev.paddock.micrometer.PaddockMetrics;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Registers the gauges that events cannot feed, if {@code paddock-micrometer} is in use. */
+/**
+ * Registers the gauges that poll state instead of counting events, if {@code paddock-micrometer} is
+ * in use.
+ */
 public final class SpringMeters {
   private static final String METRICS = "dev.paddock.micrometer.PaddockMetrics";
 
@@ -31,7 +34,7 @@ public final class SpringMeters {
     }
   }
 
-  /** Compares names, because the class may be missing. */
+  /** Finds the metrics listeners by class name, because their module is optional. */
   private static List<PaddockListener> metrics(List<PaddockListener> listeners) {
     return listeners.stream().filter(each -> each.getClass().getName().equals(METRICS)).toList();
   }

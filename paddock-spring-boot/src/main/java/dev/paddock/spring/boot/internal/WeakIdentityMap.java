@@ -7,7 +7,10 @@ package dev.paddock.spring.boot.internal;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ConcurrentReferenceHashMap;
 
-/** Remembers facts about the application's objects, whose hash codes may cover all their data. */
+/**
+ * A weak map for the application's objects. It hashes keys by identity, because their own {@code
+ * hashCode} may read all their data.
+ */
 public final class WeakIdentityMap<K, V> extends ConcurrentReferenceHashMap<K, V> {
   public WeakIdentityMap() {
     super(16, ReferenceType.WEAK);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 import reactor.core.scheduler.Schedulers;
 
-/** Thread pools, and waiting for their results. */
+/** Helpers for creating thread pools and waiting for their tasks. */
 public final class Workers {
   private static final boolean HAS_REACTOR =
       ClassUtils.isPresent("reactor.core.scheduler.Schedulers", Workers.class.getClassLoader());
@@ -41,13 +41,16 @@ public final class Workers {
     return pool;
   }
 
-  /** Whether this thread is an event loop of Reactor or Netty. */
+  /** Returns whether this thread is an event loop of Reactor or Netty. */
   static boolean onEventLoop() {
     return (HAS_REACTOR && Schedulers.isInNonBlockingThread())
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
-  /** Waits for a task to end, however it ends. An event loop does not wait. */
+  /**
+   * Waits up to the limit for a task, and ignores its outcome. Returns immediately on an event
+   * loop.
+   */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
     if (!task.isDone() && !onEventLoop()) {
       task.handle((value, failure) -> true)

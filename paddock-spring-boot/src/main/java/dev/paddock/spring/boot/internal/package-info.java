@@ -3,7 +3,7 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * What all parts of the Spring integration share. Nothing below this package is API.
+ * Utilities for all parts of the Spring integration. Nothing below this package is API.
  *
  * <ul>
  *   <li>{@code SpringInternals} has all access to Spring's private members, and {@code

@@ -39,8 +39,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * What a native image can't see by itself: scripts, providers of stores, which JSON there is, and
- * the fields that are read by reflection. Types of values come from {@code CachedTypesProcessor}.
+ * Registers native image hints for Paddock's scripts, store providers, class path checks and
+ * reflection. {@code CachedTypesProcessor} registers the types of cached values.
  */
 public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
   PaddockRuntimeHints() {}
@@ -73,7 +73,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     }
     registerProbes(hints, loader);
     registerSessions(hints, loader);
-    // The engine calls their getters to recognize an overload.
+    // The engine calls the getters of these classes by reflection, to recognize an overload.
     for (String name :
         List.of(
             "io.grpc.Status",
@@ -86,7 +86,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     }
   }
 
-  /** How the outbox learns the age of a JPA session. */
+  /** Registers the members that the outbox reads to find the age of a JPA session. */
   private static void registerSessions(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints
         .reflection()
@@ -102,7 +102,7 @@ public final class PaddockRuntimeHints implements RuntimeHintsRegistrar {
     }
   }
 
-  /** What {@link Capabilities} and {@link Artifacts} look for. */
+  /** Registers the classes and files that {@link Capabilities} and {@link Artifacts} look for. */
   private static void registerProbes(RuntimeHints hints, @Nullable ClassLoader loader) {
     hints.resources().registerPattern(Artifacts.ADOPT).registerPattern(Artifacts.MANAGER);
     for (Class<?> type :

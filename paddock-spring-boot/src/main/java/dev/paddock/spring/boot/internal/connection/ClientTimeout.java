@@ -12,7 +12,10 @@ import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Notices that the application has left Lettuce's timeout at a minute. That of Jedis is short. */
+/**
+ * Suggests a shorter timeout if Lettuce still has its default of one minute. Jedis's default is
+ * short enough.
+ */
 public final class ClientTimeout {
   /** The prefix of Spring Boot's Redis properties. */
   public static final String PROPERTIES =
@@ -44,7 +47,9 @@ public final class ClientTimeout {
     return environment.containsProperty(property) ? "" : wait + property + "=2s, for example.";
   }
 
-  /** A factory that the application builds ignores Spring Boot's properties. */
+  /**
+   * Returns whether Spring Boot created the factory. Its timeout property has no effect otherwise.
+   */
   private static boolean isMadeByBoot(Object factory, ConfigurableListableBeanFactory beans) {
     Object bean = beans.containsSingleton(BOOT_BEAN) ? beans.getSingleton(BOOT_BEAN) : null;
     return bean != null

@@ -51,11 +51,15 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
   private final Set<ByteBuffer> channels = new HashSet<>();
   private @Nullable RedisConnection connection;
 
-  /** Jedis reads until the last channel is gone. Other clients return once subscribed. */
+  /**
+   * The task that calls {@code subscribe}. With Jedis, it blocks until the last channel is
+   * unsubscribed. Other clients return once subscribed.
+   */
   private CompletableFuture<?> reader = CompletableFuture.completedFuture(true);
 
   /**
-   * Lettuce connects for each subscription, so an unwanted last channel stays for the next herd.
+   * The last channel, kept subscribed for a while after its last use. Otherwise Lettuce would open
+   * a new connection for the next stampede.
    */
   private @Nullable ByteBuffer lingering;
 
@@ -92,7 +96,10 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
         });
   }
 
-  /** The client's own text stays out of the log, and an outage gets no warning here. */
+  /**
+   * Reports a failure without the client's message, which may contain data. An outage is reported
+   * in a form that logs no warning.
+   */
   private void fail(Throwable failure) {
     events.failed(
         FactoryRoute.isOutage(failure)
@@ -150,7 +157,10 @@ final class FactoryPubSub implements PubSubConnection, MessageListener, Subscrip
     checkLater(borrowed);
   }
 
-  /** Ends a lingering subscription, and notices a stopped factory, which leaves Jedis's open. */
+  /**
+   * Checks every second whether the lingering subscription should end, or the factory has stopped.
+   * Stopping a Jedis factory does not close this connection.
+   */
   private void checkLater(RedisConnection borrowed) {
     Runnable check =
         () -> {

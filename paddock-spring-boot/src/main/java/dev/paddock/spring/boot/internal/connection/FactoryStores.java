@@ -47,9 +47,10 @@ public final class FactoryStores {
   private FactoryStores() {}
 
   /**
-   * Paddock's own caches read on any thread, so they cannot follow a factory that routes.
+   * Returns the store for Paddock's own caches. They read on any thread, so they cannot use a
+   * factory's per-thread routing.
    *
-   * @param forManager whether the caches replace Spring's, which would have followed it
+   * @param forManager whether the caches replace Spring's, which would have used that routing
    */
   public static StoreFactory forOwnCaches(
       @Nullable RedisConnectionFactory factory, Interception interception, boolean forManager) {
@@ -67,7 +68,8 @@ public final class FactoryStores {
     }
     Repointing repointing = new Repointing(target);
     interception.ownCachesOff = repointing::hasHappened;
-    // Opening is retried, and the first server may never answer.
+    // Check on every attempt, because the factory may be repointed before its first server ever
+    // answers.
     return (environment, options) ->
         lends || repointing.hasHappened()
             ? lent.open(environment, options)
@@ -79,7 +81,10 @@ public final class FactoryStores {
                         new FactoryTransport(target, environment), environment, options));
   }
 
-  /** Locks are renewed on any thread, so they follow the same rule. */
+  /**
+   * Returns the store for locks. They are renewed on any thread, so they cannot use per-thread
+   * routing either.
+   */
   public static LeaseStoreFactory forLocks(
       @Nullable RedisConnectionFactory factory, Interception interception) {
     RedisConnectionFactory target = target(factory, interception, false);
@@ -106,7 +111,7 @@ public final class FactoryStores {
     return (RedisConnectionFactory) SpringInternals.unproxied(unwrapped);
   }
 
-  /** Whether Paddock uses the factory's connections instead of opening its own. */
+  /** Returns whether Paddock uses the factory's connections instead of opening its own. */
   private static boolean lendsConnections(
       RedisConnectionFactory factory, Interception interception) {
     return interception.obstacle(factory) == null
@@ -114,8 +119,8 @@ public final class FactoryStores {
   }
 
   /**
-   * Whether a thread that is bound to a plain factory's connection can have sent SELECT on it.
-   * Since version 4, Jedis refuses that inside MULTI.
+   * Returns whether the application could have sent SELECT on a thread-bound connection of this
+   * factory. Since version 4, Jedis refuses SELECT inside MULTI.
    */
   public static boolean allowsSelect(RedisConnectionFactory factory, boolean insideMulti) {
     return !mayBeCluster(factory)
@@ -124,7 +129,10 @@ public final class FactoryStores {
             : !insideMulti || JEDIS_3);
   }
 
-  /** A subscription would starve a very small Jedis pool, so waiters just poll there. */
+  /**
+   * Returns false for a Jedis pool so small that a subscription would starve it. Waiters poll
+   * instead.
+   */
   static boolean canSpareConnection(RedisConnectionFactory factory) {
     if (!isA(JEDIS, factory)) {
       return true;
@@ -137,7 +145,7 @@ public final class FactoryStores {
         || pool.getMaxTotal() >= SMALLEST_POOL;
   }
 
-  /** The command timeout of a Lettuce factory, or zero for any other. */
+  /** Returns the command timeout of a Lettuce factory, or zero for any other. */
   static Duration timeout(RedisConnectionFactory factory) {
     return isLettuce(factory)
         ? Duration.ofMillis(
@@ -145,7 +153,7 @@ public final class FactoryStores {
         : Duration.ZERO;
   }
 
-  /** Whether scripts need a {@link PrimaryScript}. */
+  /** Returns whether scripts need a {@link PrimaryScript}. */
   static boolean maySendScriptsToReplicas(RedisConnectionFactory factory) {
     return !Capabilities.OWN_LETTUCE_CONNECTIONS
         && isLettuce(factory)
@@ -193,7 +201,10 @@ public final class FactoryStores {
     return () -> "";
   }
 
-  /** Only Lettuce's and Jedis's factories say that they reach a single primary. */
+  /**
+   * Returns false only for a Lettuce or Jedis factory without a cluster. Other factories do not
+   * reveal their topology.
+   */
   public static boolean mayBeCluster(RedisConnectionFactory factory) {
     Object target = SpringInternals.unproxied(factory);
     if (isLettuce(factory)) {
@@ -202,7 +213,7 @@ public final class FactoryStores {
     return !isA(JEDIS, factory) || ((JedisConnectionFactory) target).isRedisClusterAware();
   }
 
-  /** Whether a factory is known to reach a cluster. */
+  /** Returns whether a factory is known to reach a cluster. */
   static boolean isCluster(RedisConnectionFactory factory) {
     return (isLettuce(factory) || isA(JEDIS, factory)) && mayBeCluster(factory);
   }
@@ -211,7 +222,7 @@ public final class FactoryStores {
     return factory instanceof Lifecycle lifecycle && !lifecycle.isRunning();
   }
 
-  /** Compares names, because the client may be missing. */
+  /** Checks the factory's type by name, because the client library may be missing. */
   static boolean isA(String name, RedisConnectionFactory factory) {
     Class<?> type = SpringInternals.unproxied(factory).getClass();
     while (type != null && !type.getName().equals(name)) {

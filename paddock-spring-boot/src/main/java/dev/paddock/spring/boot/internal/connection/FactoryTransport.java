@@ -38,9 +38,12 @@ import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The engine's commands on a {@link FactoryRoute}. */
+/** Sends the engine's Redis commands through a {@link FactoryRoute}. */
 public final class FactoryTransport implements RedisTransport, KeyScanner {
-  /** A script, because twemproxy answers TIME by closing the application's connection. */
+  /**
+   * Reads the time in a script, because twemproxy closes the application's connection on a plain
+   * TIME.
+   */
   private static final byte[] TIME =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
 
@@ -54,8 +57,8 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
   private final boolean ownsRoute;
 
   /**
-   * Asked for a value, Lettuce keeps one element of an array. Asked for a list, Jedis rejects a
-   * value.
+   * The reply type to request for scripts. With VALUE, Lettuce keeps only one element of an array.
+   * With MULTI, Jedis rejects a single value.
    */
   private final ReturnType blockingReply;
 
@@ -162,7 +165,10 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         });
   }
 
-  /** The factory's servers count as one, so any of them may answer. */
+  /**
+   * Reads the clock of any shard, because this transport treats all of the factory's servers as one
+   * node.
+   */
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     return anyShard.ask(probe -> probeKeysDenied ? plainTime() : scriptTime(probe));
@@ -181,7 +187,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
             });
   }
 
-  /** Milliseconds are the only precision that all clients agree on. */
+  /** Sends a plain TIME. It reads milliseconds, the only precision that all clients agree on. */
   private CompletionStage<Long> plainTime() {
     return send(
         null,
@@ -249,7 +255,10 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
     return result;
   }
 
-  /** Drops the client's own text, because Redisson appends the command's arguments to it. */
+  /**
+   * Converts a client's exception. It keeps only Redis's error reply from the message, because
+   * Redisson appends the command's arguments.
+   */
   static RuntimeException translate(Throwable failure, boolean sent) {
     if (failure instanceof StoreException own) {
       return own;

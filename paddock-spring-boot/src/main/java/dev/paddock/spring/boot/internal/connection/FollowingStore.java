@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Changes from Paddock's own connections to the factory's once that is repointed. Other instances
- * may cache in the new database, so evictions, replays and the outbox must reach it.
+ * A store proxy that switches from Paddock's own connections to the factory's when the factory's
+ * server or database changes. Other instances may cache in the new database, so evictions, replays
+ * and the outbox must reach it.
  */
 final class FollowingStore {
   private final FillStore own;
@@ -73,7 +74,7 @@ final class FollowingStore {
     };
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // The proxy's caller gets it as a stage.
+  @SuppressWarnings("FutureReturnValueIgnored") // The future is returned to the proxy's caller.
   private @Nullable Object follow(
       Function<FillStore, ?> part, Object proxy, Method method, Object[] args) throws Throwable {
     if (method.getReturnType() == CompletionStage.class) {
@@ -85,7 +86,8 @@ final class FollowingStore {
                           ReflectionUtils.invokeMethod(method, part.apply(store), args)));
     }
     FillStore store = attempt().exceptionally(failure -> own).getNow(own);
-    // What cannot wait for the connection has a default, or is only a clock or a subscription.
+    // A synchronous method cannot wait for the new connection. Until then, use its default
+    // implementation, or else the old store, which then only supplies clocks and subscriptions.
     return store.equals(own) && method.isDefault()
         ? InvocationHandler.invokeDefault(proxy, method, args)
         : ReflectionUtils.invokeMethod(method, part.apply(store), args);
@@ -95,14 +97,17 @@ final class FollowingStore {
     return requireNonNull(lent.get());
   }
 
-  /** Starts an attempt unless one is in progress or has succeeded. */
+  /**
+   * Opens the store on the factory's connections, unless an attempt is in progress or has
+   * succeeded.
+   */
   private CompletableFuture<FillStore> open() {
     CompletableFuture<FillStore> last = attempt();
     if (last.isCompletedExceptionally()) {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
       if (lent.compareAndSet(
           last, chosen.thenCompose(go -> opener.get().thenApply(store -> store)))) {
-        // Either close() sees this attempt, or the attempt sees that it is too late.
+        // Either close() sees this attempt, or this thread sees the closed flag.
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);
       }
     }

@@ -49,7 +49,7 @@ public final class Interception {
           RedisTemplate.class.getName(),
           StringRedisTemplate.class.getName());
 
-  /** The methods that no command passes through. */
+  /** The methods that a subclass can override without affecting any command. */
   private static final Set<String> LIFECYCLE =
       Set.of("afterPropertiesSet", "start", "stop", "isRunning", "getPhase", "destroy", "toString");
 
@@ -75,7 +75,8 @@ public final class Interception {
   }
 
   /**
-   * Whether Paddock's own manager has a factory that it cannot follow, and so must read nothing.
+   * Returns whether Paddock's own manager must stop caching, because its factory is intercepted or
+   * has been repointed.
    */
   public boolean switchesOwnCachesOff() {
     return ownCachesOff.getAsBoolean();
@@ -85,12 +86,15 @@ public final class Interception {
     return ReflectionUtils.findMethod(type, method.getName(), method.getParameterTypes()) != null;
   }
 
-  /** Removes the proxies that add nothing and have the same target for every thread, for good. */
+  /** Removes proxies that have no untrusted advice and whose target never changes. */
   public RedisConnectionFactory unwrap(RedisConnectionFactory factory) {
     return unwrap(factory, this::isFixed);
   }
 
-  /** Removes the proxies that add nothing. The result holds only for the current call. */
+  /**
+   * Removes proxies that have no untrusted advice. Their target may change, so use the result only
+   * for the current call.
+   */
   public <K, V> RedisTemplate<K, V> unwrap(RedisTemplate<K, V> template) {
     return unwrap(
         template,
@@ -115,7 +119,8 @@ public final class Interception {
   }
 
   private boolean isFixed(TargetSource source) {
-    // Which bean a lazy injection point resolves to is not public, so none may have a scope.
+    // Spring does not reveal which bean a lazy proxy resolves to, so all candidates must be
+    // singletons.
     return (isLazy(source) || isBean(source))
         && Arrays.stream(
                 BeanFactoryUtils.beanNamesForTypeIncludingAncestors(
@@ -132,7 +137,7 @@ public final class Interception {
         || source.getClass() == LazyInitTargetSource.class;
   }
 
-  /** Returns the class name of the first advice that the user has not vouched for. */
+  /** Returns the class name of the first advice that is not in {@code paddock.trusted-advice}. */
   private Optional<String> advice(Advised proxy) {
     return Arrays.stream(proxy.getAdvisors())
         .map(Advisor::getAdvice)
@@ -163,7 +168,10 @@ public final class Interception {
         .orElse(trusted.contains(source) && target != null ? obstacle(target, trusted) : source);
   }
 
-  /** Any other kind of proxy is a class that overrides everything, or has no standard parent. */
+  /**
+   * Returns the name of a class that is not standard or has untrusted overrides, or null. This also
+   * catches proxies that Spring AOP did not create.
+   */
   static @Nullable String obstacle(Class<?> type, Set<String> trusted) {
     for (Class<?> each = type; !STANDARD.contains(each.getName()); each = each.getSuperclass()) {
       if (each.getSuperclass() == null) {
@@ -176,7 +184,10 @@ public final class Interception {
     return null;
   }
 
-  /** Whether an unwrapped object is plain. If advice is why not, one warning names the loss. */
+  /**
+   * Returns whether an unwrapped object is plain. If it has untrusted advice, logs one warning with
+   * the given consequence.
+   */
   public boolean isPlain(Object object, String loss) {
     String obstacle = obstacle(object);
     if (obstacle != null

@@ -28,7 +28,10 @@ final class Lanes {
   /** Every script of a lease begins its arguments with the lease's owner. */
   private static final int OWNER_BYTES = 32;
 
-  /** A release may be retried long after its refresh has ended, so owners only age out. */
+  /**
+   * How many recent owners are remembered. They are not removed when their refresh ends, because a
+   * release may be retried much later.
+   */
   private static final int MAX_OWNERS = 1_024;
 
   private static final ThreadLocal<@Nullable Lane> STARTING = new ThreadLocal<>();
@@ -37,7 +40,7 @@ final class Lanes {
   private final Map<ByteBuffer, Lane> byOwner = new LinkedHashMap<>(16, 0.75f, true);
   private volatile boolean used;
 
-  /** Gives a lane to the lease that the task asks for. */
+  /** Runs a task that requests a lease, and assigns all scripts of that lease to the lane. */
   <T> T during(Lane lane, Supplier<T> task) {
     used = true;
     STARTING.set(lane);

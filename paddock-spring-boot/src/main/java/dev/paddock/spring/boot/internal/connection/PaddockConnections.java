@@ -28,9 +28,10 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.data.redis.connection.lettuce.LettuceConverters;
 
 /**
- * Leads to the application's Redis: with the client resources, options (TLS by SSL bundles is among
- * them), credentials and servers of its connection factory. The factory's client is not used:
- * Spring stops it while beans still run, and it stays with a server that hangs.
+ * Creates Paddock's own Lettuce connections from the settings of the application's factory:
+ * servers, credentials, client resources and options, including TLS. The factory's client is not
+ * reused, because Spring stops it while beans still run, and it stays connected to a server that
+ * hangs.
  */
 final class PaddockConnections {
   private PaddockConnections() {}
@@ -172,7 +173,7 @@ final class PaddockConnections {
           "Paddock does not connect through a Unix socket: define a bean of type"
               + " dev.paddock.spi.StoreFactory");
     }
-    // There is no accessor, and what accessors return then is localhost.
+    // A static list has no public accessor, and the other accessors would report localhost.
     if (SpringInternals.configuration(factory)
         instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
       throw new IllegalStateException(

@@ -18,10 +18,10 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
- * Old versions of Lettuce count their own EVAL, EVALSHA and SCAN as reads, and send them to a
- * replica. A command that they do not know goes to the primary.
+ * Custom Lettuce commands that always go to the primary. Old versions of Lettuce treat their
+ * built-in EVAL, EVALSHA and SCAN as reads, and send them to a replica.
  */
-@SuppressWarnings("deprecation") // Old versions need the name() that an enum has.
+@SuppressWarnings("deprecation") // Old Lettuce versions call name(), which an enum provides.
 enum PrimaryScript implements ProtocolKeyword {
   EVAL,
   EVALSHA,

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.QueryTimeoutException;
 
 /**
- * Ends the commands that no thread waits for, because a client may lose their outcome. Silence may
- * be a stall that the client rides out, so it lasts as long as the client's timeout. One check a
- * second serves them all, so that a command costs no timer.
+ * Times out background commands, because a client may never complete their futures. The deadline is
+ * just above the client's timeout, so that the client can ride out a stall. One check per second
+ * covers all commands, which saves a timer for each.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
 final class ReplyDeadlines {
-  /** A sweep is many commands, whose progress is not visible here. */
+  /** The extra time for a scan, whose many commands show no progress here. */
   private static final long SWEEP_NANOS = Duration.ofMinutes(10).toNanos();
 
   /** The deadline of each command. */
@@ -32,12 +32,15 @@ final class ReplyDeadlines {
   private final AtomicBoolean checking = new AtomicBoolean();
 
   ReplyDeadlines(Duration clientTimeout) {
-    // The client's own exception comes first, and says more.
+    // Add a second, so that the client's more informative timeout exception comes first.
     this.silenceNanos =
         (clientTimeout.isZero() ? Duration.ofMinutes(1) : clientTimeout.plusSeconds(1)).toNanos();
   }
 
-  /** Cancels a command that is overdue, and then fails as a timeout of the client would. */
+  /**
+   * Adds a deadline to a reply. An overdue command is cancelled, and the result fails with a {@link
+   * QueryTimeoutException}.
+   */
   <T extends @Nullable Object> CompletableFuture<T> of(CompletableFuture<T> reply, boolean sweep) {
     CompletableFuture<T> result = new CompletableFuture<>();
     unanswered.put(reply, System.nanoTime() + silenceNanos + (sweep ? SWEEP_NANOS : 0));

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** Notices that the factory behind Paddock's own manager has got another server or database. */
+/** Detects when the server or database of the factory behind Paddock's own manager changes. */
 final class Repointing {
   private final Supplier<Object> address;
   private final Object first;
@@ -20,7 +20,10 @@ final class Repointing {
     this.first = address.get();
   }
 
-  /** Stays true, because the near cache has missed changes by the time the factory comes back. */
+  /**
+   * Returns true from the first change on, even if it is reverted, because the near cache has
+   * missed invalidations by then.
+   */
   boolean hasHappened() {
     if (!seen.get() && !address.get().equals(first) && seen.compareAndSet(false, true)) {
       Logs.of(FactoryStores.class)

@@ -33,7 +33,9 @@ final class SpareConnection implements RedisConnectionFactory {
     this.factory = (LettuceConnectionFactory) lettuceFactory;
   }
 
-  /** Whether the address of the factory's client leads to the one primary. */
+  /**
+   * Returns whether a new connection from the factory's client is sure to reach the only primary.
+   */
   static boolean reachesPrimary(Object lettuceFactory) {
     LettuceConnectionFactory factory = (LettuceConnectionFactory) lettuceFactory;
     return !factory.isClusterAware()
@@ -64,7 +66,10 @@ final class SpareConnection implements RedisConnectionFactory {
     return new LettuceConnection(open, factory.getTimeout(), client);
   }
 
-  /** Does not wait. A connection that is still being opened is closed afterwards. */
+  /**
+   * Closes the connection without waiting. A connection that is still being opened is closed
+   * afterwards.
+   */
   void close() {
     closed = true;
     StatefulRedisConnection<byte[], byte[]> open = shared;

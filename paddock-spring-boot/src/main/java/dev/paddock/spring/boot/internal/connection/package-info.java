@@ -9,12 +9,12 @@
  *   <li>{@code Interception} decides which factories and templates are plain. Advice that traces
  *       and advice that selects a tenant's database look alike, so anything unknown counts as
  *       intercepting: a wrong guess then costs a read, never another tenant's value.
- *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} ends those whose reply is
- *       lost.
- *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} make a store of a
- *       factory. {@code PrimaryScript} supports older versions of Lettuce.
- *   <li>{@code Repointing} stops Paddock's own manager from caching when its factory moves, and
- *       {@code FollowingStore} takes its writes along.
+ *   <li>{@code FactoryRoute} sends commands, and {@code ReplyDeadlines} times out those whose reply
+ *       is lost.
+ *   <li>{@code FactoryStores}, {@code FactoryTransport} and {@code FactoryPubSub} implement a store
+ *       on a factory's connections. {@code PrimaryScript} supports older versions of Lettuce.
+ *   <li>{@code Repointing} stops Paddock's own manager from caching when its factory's server
+ *       changes, and {@code FollowingStore} sends its writes to the new server.
  * </ul>
  */
 @NullMarked

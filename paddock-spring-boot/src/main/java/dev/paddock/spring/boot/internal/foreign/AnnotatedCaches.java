@@ -14,14 +14,17 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 
 /**
- * Tells the caches that annotated methods use from their local levels, which often have the same
- * name. It compares classes, because a manager may return a new object for each call.
+ * Distinguishes a two-level cache that annotated methods use from its local (L1) cache, which often
+ * has the same name. It compares classes, because a manager may return a new object for each call.
  */
 final class AnnotatedCaches {
   private final Map<String, Set<CacheManager>> managers = new ConcurrentHashMap<>();
   private final Map<String, Set<Class<?>>> classes = new ConcurrentHashMap<>();
 
-  /** An instance may change a cache before any of its methods has read it. */
+  /**
+   * Records the manager that a method's annotation uses, because the cache may be written before
+   * any method has read it.
+   */
   void onDeclared(String name, CacheManager manager) {
     managers.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(manager);
   }
@@ -30,7 +33,10 @@ final class AnnotatedCaches {
     classes.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet()).add(classOf(cache));
   }
 
-  /** Whether methods are known to use only other caches of this name, and this one may be local. */
+  /**
+   * Returns whether a cache appears to be a local level: annotated methods use another class under
+   * its name, and it has no Redis client.
+   */
   boolean isLocalLevel(String name, Cache cache) {
     Class<?> type = classOf(cache);
     if (classes.getOrDefault(name, Set.of()).contains(type)) {

@@ -16,11 +16,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 
-/** What calls have shown about a {@link ForeignCache}. */
+/**
+ * Tracks the observed behavior of a {@link ForeignCache}: whether it is really shared, stores
+ * values late, or is failing.
+ */
 final class CacheHabits {
   private static final Log log = Logs.of(ForeignCaches.class);
 
-  /** One load whose value is missing may just have been followed by an eviction. */
+  /**
+   * How many remote loads in a row must leave no value before the cache counts as local. A single
+   * one may just have been evicted.
+   */
   private static final int MISSING_LOADS = 3;
 
   private static final int SIGNAL_BYTES = 3 * Long.BYTES;
@@ -48,7 +54,10 @@ final class CacheHabits {
     return name;
   }
 
-  /** Returns three numbers: this process, one of its loads, and the time at which that ended. */
+  /**
+   * Returns the signal that announces a finished load: this process's ID, a load number and the
+   * current time.
+   */
   byte[] newSignal() {
     return ByteBuffer.allocate(SIGNAL_BYTES)
         .putLong(process)
@@ -83,14 +92,14 @@ final class CacheHabits {
     return true;
   }
 
-  /** Whether waiting for another process has been in vain lately. */
+  /** Returns whether the cache has recently failed to return values that other processes stored. */
   boolean seemsLocal() {
     return localUntilNanos - System.nanoTime() > 0;
   }
 
   /**
-   * Whether a value that is missing after a load is worth waiting for. More often it is another
-   * tenant's or has been evicted, so one wait in vain suspends these waits.
+   * Returns whether a value that is missing after a load is worth waiting for. More often it is
+   * another tenant's or has been evicted, so one unsuccessful wait turns this off for a while.
    *
    * @param outdated whether that load ended before the caller's miss
    */

@@ -33,7 +33,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** One call's access to a cache that {@link ForeignCaches} coordinates. */
 public final class ForeignCache implements CommitRevocations.Target {
-  /** What a glob pattern or a hash tag could mistake. Equal replacements only cost a wait. */
+  /**
+   * Characters that could be special in a glob pattern or hash tag. If two names collide after
+   * their replacement, that only costs a wait.
+   */
   private static final Pattern SPECIAL = Pattern.compile("[^\\w.:-]");
 
   private static final byte[] NO_KEY = {'?'};
@@ -55,7 +58,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     return adopted;
   }
 
-  /** Returns null while the cache is protected. */
+  /** Returns how calls bypass the engine while protection is off, or null while it is on. */
   public @Nullable Bypass bypass() {
     return adopted.bypass();
   }
@@ -86,7 +89,10 @@ public final class ForeignCache implements CommitRevocations.Target {
     return transactionAware && TransactionSynchronizationManager.isSynchronizationActive();
   }
 
-  /** Whether an extra read could cost a timeout. A load limit needs that read even so. */
+  /**
+   * Returns whether to skip an extra read because it could time out. A cache with a load limit
+   * needs that read even while Redis is unreachable.
+   */
   public boolean isFailing() {
     return habits().isFailing() || (!shared.revoker().isReachable() && limited() == null);
   }
@@ -96,17 +102,26 @@ public final class ForeignCache implements CommitRevocations.Target {
     return OpenLoad.goesThrough(adopted.engine());
   }
 
-  /** Whether changes of this cache say nothing about the value that a method is loading. */
+  /**
+   * Returns whether this is the local level of a two-level cache, whose changes must not stop
+   * loads.
+   */
   boolean isLocalLevel() {
     return shared.annotated().isLocalLevel(adopted.engine().name(), cache);
   }
 
-  /** Whether {@code get(key, Callable)} is known to do no more for a hit than {@code get(key)}. */
+  /**
+   * Returns whether {@code get(key, Callable)} is known to do no more for a hit than {@code
+   * get(key)}.
+   */
   public boolean hasPlainHits() {
     return ForeignCaches.isRedisson(cache.getClass());
   }
 
-  /** A call's first read. Its event has no key, because a digest would slow down every hit. */
+  /**
+   * Reads a key and reports the hit or miss. The event has no key, because hashing the key would
+   * slow down every hit.
+   */
   public Cache.@Nullable ValueWrapper read(Object key) {
     Cache.ValueWrapper hit = readAgain(key);
     adopted.coordinator().onRead(NO_KEY, hit != null);
@@ -127,7 +142,8 @@ public final class ForeignCache implements CommitRevocations.Target {
   }
 
   /**
-   * Returns the entry of a key that was not found, or null if its load is left alone.
+   * Returns the entry of a key that was not found, or null if its load is neither coordinated nor
+   * limited.
    *
    * @param sync whether the loader is the cache's own {@code get(key, Callable)}
    */
@@ -155,7 +171,7 @@ public final class ForeignCache implements CommitRevocations.Target {
             return true;
           });
     } catch (RuntimeException e) {
-      // The caller has asked for no eviction, so this is not its failure.
+      // The caller did not ask for this eviction, so it must not get the exception.
       Logs.of(ForeignCaches.class)
           .warn(
               "Cache "
@@ -216,7 +232,10 @@ public final class ForeignCache implements CommitRevocations.Target {
         + "::";
   }
 
-  /** A digest, because the key may be long, or a token that the application keeps out of Redis. */
+  /**
+   * Returns the key of the lease, or null if the key has no text form. It is hashed, because it may
+   * be long or contain a secret.
+   */
   private byte @Nullable [] engineKey(Object key) {
     try {
       return (prefix() + RawValues.digest(shared.keyText().format(key))).getBytes(US_ASCII);
@@ -227,7 +246,10 @@ public final class ForeignCache implements CommitRevocations.Target {
     }
   }
 
-  /** A transaction fences each key once, however often it has changed it. */
+  /**
+   * Compares by cache, so that a transaction revokes each key once, however often it has changed
+   * it.
+   */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ForeignCache same && adopted.engine().equals(same.adopted.engine());

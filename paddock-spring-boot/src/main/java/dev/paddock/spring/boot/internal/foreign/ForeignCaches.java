@@ -61,7 +61,7 @@ public final class ForeignCaches {
     TRANSACTION_AWARE
   }
 
-  /** What the foreign caches of one engine have in common. */
+  /** The state that all foreign caches of one engine share. */
   record Shared(
       AdoptedStore store,
       LeaseRevoker revoker,
@@ -101,7 +101,7 @@ public final class ForeignCaches {
         .orElse(null);
   }
 
-  /** Opens the engine, so that no call has to. */
+  /** Opens the engine at startup, so that the first call does not have to. */
   public void start(BeanFactory beans) {
     String property = requestedBy(properties);
     if (property == null) {
@@ -155,7 +155,7 @@ public final class ForeignCaches {
         : new ForeignCache(common, cache, adopted, kind == Kind.TRANSACTION_AWARE);
   }
 
-  /** The engine changes if the application restarts its factory. */
+  /** Returns the shared state, and recreates it if the application has restarted its factory. */
   private @Nullable Shared shared(RedisConnectionFactory redis) {
     AdoptedStore store = adoption.storeOf(redis);
     return store == null
@@ -191,13 +191,13 @@ public final class ForeignCaches {
     return kind;
   }
 
-  /** Whether all caches and managers are Spring's own for values in this process. */
+  /** Returns whether the graph has only Spring's built-in in-process caches and managers. */
   public static boolean isLocal(CacheGraph graph) {
     return Stream.concat(graph.all(Cache.class), graph.all(CacheManager.class))
         .allMatch(ForeignCaches::isLocalClass);
   }
 
-  /** Whether a Redis client is visible behind a cache. */
+  /** Returns whether a Redis client is visible behind a cache. */
   public static boolean reachesRedis(Cache cache) {
     CacheGraph graph = new CacheGraph(cache);
     return !graph.writerFields().isEmpty()
@@ -224,7 +224,7 @@ public final class ForeignCaches {
         : known.byEngine.values().stream().map(CacheHabits::name).toList();
   }
 
-  /** Runs cache calls that {@link ForeignProxies} must let through as they are. */
+  /** Runs a task whose cache calls {@link ForeignProxies} does not intercept. */
   public static <T extends @Nullable Object> T unobserved(Supplier<T> task) {
     Boolean outer = UNOBSERVED.get();
     UNOBSERVED.set(true);

@@ -30,7 +30,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> {
   /**
-   * Outlasts a waiter's longest poll, which would otherwise take the lease as if none had loaded.
+   * The TTL of the signal that a load has ended. It exceeds the longest polling interval, or a
+   * waiter could miss it and load again.
    */
   private static final Duration SIGNAL_TIME = Duration.ofSeconds(2);
 
@@ -77,7 +78,8 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       foreign.suspectOutage();
       return false;
     }
-    // A prompt first claim would have found the signal of any load that ended after the miss.
+    // No second read is needed if the lease was granted right after the miss, because the signal of
+    // any load in between would still exist.
     return reach != Reach.FLEET
         || signalled
         || claim.waiting().isDone()
@@ -112,7 +114,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     return found;
   }
 
-  /** Reads again at growing intervals, for a put that ended some time ago. */
+  /** Polls with exponential backoff until a put of the given age becomes readable. */
   private @Nullable Found<Object> awaitLatePut(long ageMillis) {
     long leftNanos =
         Math.min(
@@ -176,7 +178,10 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     return !sync && foreign.defersPuts();
   }
 
-  /** Synchronizations run in the order in which they were registered. */
+  /**
+   * Runs a deferred put, and ends the load after the commit has stored it. This relies on
+   * synchronizations running in registration order.
+   */
   private void putAtCommit(Runnable put) {
     put.run();
     TransactionSynchronizationManager.registerSynchronization(

@@ -49,7 +49,10 @@ public final class ForeignProxies {
     this.properties = properties;
   }
 
-  /** Returns a manager whose caches report changes, unless it can have no foreign cache. */
+  /**
+   * Wraps a manager so that writes to its caches revoke leases. Returns it unchanged if it cannot
+   * have foreign caches.
+   */
   public CacheManager around(CacheManager manager) {
     boolean known =
         manager instanceof RedisCacheManager
@@ -65,7 +68,10 @@ public final class ForeignProxies {
         : result;
   }
 
-  /** During startup, beans keep caches for later, and it is not yet known which are foreign. */
+  /**
+   * Returns whether a cache needs a proxy. During startup this is a guess, because beans may keep a
+   * cache before the foreign ones are known.
+   */
   private boolean mayBeForeign(Cache cache) {
     ForeignCaches foreign = caches.get();
     return foreign != null
@@ -133,7 +139,10 @@ public final class ForeignProxies {
     return target;
   }
 
-  /** A proxy has its own copy of each field, which final methods and other classes would use. */
+  /**
+   * Returns why a class cannot be proxied safely, or null. Final methods and direct field access
+   * would use the proxy's copy of a field instead of the target's.
+   */
   private static @Nullable String obstacle(Class<?> type) {
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
       if (Modifier.isFinal(method.getModifiers()) && isExposed(method)) {
@@ -148,7 +157,10 @@ public final class ForeignProxies {
     return null;
   }
 
-  /** Spring's and Redisson's classes are known to work behind a proxy. */
+  /**
+   * Returns whether other classes can use an instance member. Skips Spring's and Redisson's
+   * classes, which are known to work behind a proxy.
+   */
   private static boolean isExposed(Member member) {
     Class<?> owner = member.getDeclaringClass();
     return (member.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC)) == 0

@@ -20,9 +20,9 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Revokes the leases of foreign caches, and knows whether Redis is worth asking. Their values may
- * live elsewhere, so after one command without an answer, calls do not wait for Redis again until
- * it has answered a probe.
+ * Revokes the leases of foreign caches, with a circuit breaker for Redis. Their values may live
+ * elsewhere, so after one command without an answer, calls do not wait for Redis again until it has
+ * answered a probe.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The probe's callback handles its failure.
 final class LeaseRevoker extends KeyDeleter {
@@ -80,7 +80,10 @@ final class LeaseRevoker extends KeyDeleter {
     return false;
   }
 
-  /** A foreign cache has no direct route. */
+  /**
+   * Revokes only the leases of signal keys, because Paddock never stores a foreign cache's values
+   * itself.
+   */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     return isReachable()

@@ -7,8 +7,8 @@
  *
  * <ul>
  *   <li>{@code ForeignCaches} selects the caches, and a {@code ForeignEntry} is one of their keys.
- *   <li>{@code ForeignProxies} sees direct calls, {@code CacheHabits} recognizes local caches, and
- *       {@code LeaseRevoker} handles outages.
+ *   <li>{@code ForeignProxies} intercepts direct calls, {@code CacheHabits} recognizes local
+ *       caches, and {@code LeaseRevoker} handles outages.
  * </ul>
  */
 @NullMarked

@@ -33,8 +33,9 @@ final class CacheLoad {
   }
 
   /**
-   * Returns what the engine gets for a result. This object stands in for one that can't be copied,
-   * or that this thread's transaction may have read before a change of the key.
+   * Returns a copy of the loader's result for the engine to store. Skips caching and returns this
+   * object as a placeholder if the result can't be copied, or if the transaction may have read it
+   * before the key changed.
    */
   @Nullable Object offer(@Nullable Object value, LoadContext<Object, Object> context) {
     if (value instanceof UnstoredResult) {
@@ -65,7 +66,7 @@ final class CacheLoad {
     return copy;
   }
 
-  /** Whether the engine's answer is another caller's result that can't be shared. */
+  /** Returns whether the engine's answer is another caller's result that can't be shared. */
   boolean isUnshareable(@Nullable Object answer) {
     return answer instanceof CacheLoad && answer != this;
   }

@@ -27,9 +27,8 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
 /**
- * What the annotated methods of the application say about the caches: the types of values, which
- * methods fill which cache, and which of them Spring does not let us protect. Thread-safe; filled
- * while beans are made.
+ * Records the value types and the cacheable methods of each cache, as Spring creates the annotated
+ * beans. Thread-safe.
  */
 public final class CacheMethods {
   private final Map<String, ValueTypes> types = new ConcurrentHashMap<>();
@@ -44,12 +43,14 @@ public final class CacheMethods {
     return Set.copyOf(types.keySet());
   }
 
-  /** Checks what is known of all caches so far. */
+  /** Validates the value types that have been declared so far. */
   void check() {
     types.values().forEach(ValueTypes::check);
   }
 
-  /** Tells whether a method, {@code com.example.Posts.find}, is cacheable in this cache. */
+  /**
+   * Returns whether a method, such as {@code com.example.Posts.find}, is cacheable in this cache.
+   */
   boolean fills(String cache, String method) {
     return fillers.getOrDefault(cache, Set.of()).contains(method);
   }
@@ -60,7 +61,6 @@ public final class CacheMethods {
     return names.isEmpty() ? "its loaders" : String.join(", ", names);
   }
 
-  /** Remembers a method. */
   void add(Method method, Class<?> target, Collection<CacheOperation> operations) {
     String name = ClassUtils.getUserClass(target).getName() + "." + method.getName();
     for (CacheOperation operation : operations) {
@@ -87,8 +87,8 @@ public final class CacheMethods {
   }
 
   /**
-   * Returns the type of what Spring stores: what is inside futures, publishers and optionals, and
-   * what a suspend function of Kotlin returns.
+   * Returns the type that Spring caches for a method, or null if there is none. It unwraps futures,
+   * publishers, optionals and the results of Kotlin suspend functions.
    */
   public static @Nullable Type valueType(Method method, Class<?> target) {
     Type declared =
@@ -127,7 +127,10 @@ public final class CacheMethods {
         : declared;
   }
 
-  /** To the JVM it returns an object; its last parameter is a {@code Continuation<? super T>}. */
+  /**
+   * Returns the result type of a suspend function, from its last parameter, a {@code Continuation<?
+   * super T>}.
+   */
   private static Type suspended(Method method) {
     Type[] parameters = method.getGenericParameterTypes();
     Type result = argument(parameters[parameters.length - 1], Object.class);

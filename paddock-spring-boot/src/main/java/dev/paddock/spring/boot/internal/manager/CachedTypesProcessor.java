@@ -23,8 +23,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Ahead of time, names the types that JSON needs by reflection in a native image: what cacheable
- * methods return, and records among their parameters, which become keys.
+ * Registers native image reflection hints for the return types of cacheable methods, and for record
+ * parameters, which become keys.
  */
 final class CachedTypesProcessor implements BeanRegistrationAotProcessor {
   private static final AnnotationCacheOperationSource OPERATIONS =

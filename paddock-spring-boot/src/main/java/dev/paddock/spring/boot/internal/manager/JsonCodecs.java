@@ -13,7 +13,10 @@ import org.springframework.util.ClassUtils;
 
 /** Chooses between Jackson 2 and Jackson 3. */
 public final class JsonCodecs {
-  /** What each needs. An image without reflection on these would find none. */
+  /**
+   * The classes that show that Jackson 3 is available. A native image needs reflection hints to
+   * find them.
+   */
   public static final List<String> CLASSES_3 =
       List.of("dev.paddock.jackson.JacksonCodec", "tools.jackson.databind.json.JsonMapper");
 

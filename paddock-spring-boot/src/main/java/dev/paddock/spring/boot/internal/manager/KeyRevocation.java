@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stops the loads of one key of Paddock's own manager. Only an invalidation can do that, so it
- * leaves a key alone that has a value again, such as one that the evicting method has put.
+ * Stops the running loads of one key in Paddock's own manager, by invalidating it. A key that has a
+ * fresh value is skipped, so that a put by the evicting method survives.
  */
 record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitRevocations.Target {
   private static final long MAX_WAIT_SECONDS = 1;
@@ -29,7 +29,10 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
     }
   }
 
-  /** Revokes when the evicting method ends. The key is the only one of its range. */
+  /**
+   * Schedules the revocation for when the evicting method ends. The range is ignored, because this
+   * target has only one key.
+   */
   void schedule() {
     CommitRevocations.add(this, KeyRange.ALL);
   }
@@ -42,7 +45,7 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
   @Override
   public CompletableFuture<Boolean> start(Collection<KeyRange> ranges) {
     if (OpenLoad.find(NativeEntry.id(cache, key), OpenLoad.current()) != null) {
-      // The method is the key's loader.
+      // The evicting method is itself loading the key, and must keep its lease.
       return completedFuture(true);
     }
     return completedFuture(key)

@@ -57,7 +57,7 @@ public final class NativeEntry implements ProtectedEntry {
     }
   }
 
-  /** Whether the cache is configured to run blocking methods on other threads. */
+  /** Returns whether the cache is configured to run blocking methods on other threads. */
   public boolean loadsElsewhere() {
     return loadsElsewhere(engine.configuration());
   }
@@ -120,7 +120,7 @@ public final class NativeEntry implements ProtectedEntry {
   }
 
   @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // Cancelling does not fail.
+  @SuppressWarnings("FutureReturnValueIgnored") // The cancellation callback cannot fail.
   public CompletableFuture<@Nullable Object> retrieve(
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
@@ -139,7 +139,10 @@ public final class NativeEntry implements ProtectedEntry {
                 : read);
   }
 
-  /** The cache stores what the loader returns. */
+  /**
+   * Returns a store that ignores Spring's put, because the engine stores the loader's result
+   * itself.
+   */
   @Override
   public Store open(OpenLoad load) {
     return new Store() {

@@ -50,7 +50,7 @@ final class PrefixTagging implements InvocationHandler {
       return target.refresh(
           args[0], (Loader<Object, Object>) args[1], tagged(args[0], target.options()));
     } else if (method.isDefault()) {
-      // Leads to the overload that takes options.
+      // The default method calls the overload that takes options, which is tagged above.
       return InvocationHandler.invokeDefault(proxy, method, args);
     }
     try {

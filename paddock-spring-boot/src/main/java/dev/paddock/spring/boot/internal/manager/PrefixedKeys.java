@@ -47,7 +47,9 @@ final class PrefixedKeys implements KeyFormat<Object> {
     return key instanceof Bound bound ? tag(bound.prefix) : currentTag();
   }
 
-  /** A prefix may be longer than a tag can be. A collision only clears too much. */
+  /**
+   * Hashes a prefix, because it may be too long for a tag. A collision only clears extra values.
+   */
   private static @Nullable String tag(@Nullable String prefix) {
     return prefix == null ? null : "prefix:" + DigestUtils.md5DigestAsHex(prefix.getBytes(UTF_8));
   }

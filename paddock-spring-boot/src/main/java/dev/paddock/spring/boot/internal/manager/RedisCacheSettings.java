@@ -97,7 +97,9 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     return binder.bind(PREFIX + name, type).orElseGet(() -> otherwise);
   }
 
-  /** Whether the prefix comes from the application's own function, so may differ by call. */
+  /**
+   * Returns whether the prefix comes from the application's own function, so may differ by call.
+   */
   boolean computesPrefix() {
     return configuration.usePrefix()
         && !configuration
@@ -116,7 +118,10 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     return prefix.substring(0, prefix.length() - "::".length());
   }
 
-  /** Returns the calling thread's prefix, or null if it says no more than the cache name does. */
+  /**
+   * Returns the calling thread's prefix, or null if it is constant or consists only of the cache
+   * name.
+   */
   @Nullable String computedPrefix() {
     if (!computesPrefix()) {
       return null;
@@ -125,7 +130,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     return prefix.equals(cache + ":") || prefix.equals(cache + "::") ? null : prefix;
   }
 
-  /** Whether the TTL comes from the application's own function, so may differ by entry. */
+  /** Returns whether the TTL comes from the application's own function, so may differ by entry. */
   boolean computesTimeToLive() {
     return configuration.getTtlFunction().getClass() != TtlFunction.persistent().getClass();
   }

@@ -47,11 +47,11 @@ import org.springframework.cache.support.NullValue;
 import org.springframework.cache.support.SimpleValueWrapper;
 
 /**
- * Spring's view of one cache.
+ * Adapts a Paddock cache to Spring's {@link Cache} interface.
  *
- * <p>A failed load, and a load that did not come in time, are a {@link ValueRetrievalException}:
- * the only exception that a lenient {@link CacheErrorHandler} does not turn into a call of the
- * method, by each caller for itself. Redis being gone is no failure of a read.
+ * <p>A load that fails or times out throws {@link ValueRetrievalException}. After any other
+ * exception, a lenient {@link CacheErrorHandler} would let every caller run the method. A Redis
+ * outage does not fail reads.
  */
 public final class SpringCache implements Cache, NativeCaching {
   private final String name;
@@ -62,7 +62,7 @@ public final class SpringCache implements Cache, NativeCaching {
   private final Supplier<CacheErrorHandler> errors;
 
   /**
-   * How calls reach the engine.
+   * The Spring-specific settings of a cache.
    *
    * @param options the options of every call
    * @param keys binds a key to the calling thread's prefix
@@ -70,7 +70,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * @param ttlFunction the source of each entry's TTL, if that is computed
    * @param transactionAware whether changes wait for the commit
    * @param outbox records changes in the caller's transaction
-   * @param off whether stored values may be those of another database
+   * @param off whether caching must stop, because stored values may be those of another database
    */
   record Policy(
       CallOptions<Object, Object> options,
@@ -111,7 +111,7 @@ public final class SpringCache implements Cache, NativeCaching {
   public @Nullable ValueWrapper get(Object key) {
     Object bound = bind(key);
     ValueWrapper found = isTouched(bound) ? null : look(bound);
-    // Spring's interceptor reads this way too, before a protected load.
+    // Do not count the interceptor's own reads, because a protected load follows them.
     if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
       Coordinator.of(cache).unprotectedLoads().onMiss(identity(bound).hashCode());
     }
@@ -119,7 +119,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // checked by hand
+  @SuppressWarnings("unchecked") // The value's class is checked below.
   public <T> @Nullable T get(Object key, @Nullable Class<T> type) {
     if (type != null) {
       types.expect(type);
@@ -193,7 +193,10 @@ public final class SpringCache implements Cache, NativeCaching {
     return value instanceof NullValue ? null : value;
   }
 
-  /** Every read starts here. */
+  /**
+   * Binds a key to the calling thread's prefix. Every read calls this, so it also checks whether
+   * caching must stop.
+   */
   Object bind(Object key) {
     disableIfOff();
     return policy.keys.apply(key);
@@ -237,7 +240,10 @@ public final class SpringCache implements Cache, NativeCaching {
     return load.resultOf(answer, this::isolated);
   }
 
-  /** Copies what other callers may get too: the result of a load, or a near cache entry. */
+  /**
+   * Copies a value if other callers may hold the same object, as with a shared load or a near
+   * cache.
+   */
   private @Nullable Object isolated(@Nullable Object value) {
     return value != null && (cache.configuration().nearMaximum() > 0 || types.isSnapshot(value))
         ? types.copy(value)
@@ -260,15 +266,15 @@ public final class SpringCache implements Cache, NativeCaching {
     }
   }
 
-  /** What the loader threw, here or for another caller; else why there is no value. */
+  /** Returns the loader's exception if it is known, and otherwise {@code e} itself. */
   private static Throwable causeOf(LoadFailedException e) {
     Throwable cause = e.getCause();
     return cause == null ? e : Completions.unwrap(cause);
   }
 
   /**
-   * Returns what is fresh. Who looks has no loader for us, so a stale value would never be
-   * refreshed.
+   * Returns the fresh value, or null. A stale value counts as a miss, because there is no loader
+   * here to refresh it.
    */
   private @Nullable ValueWrapper look(Object key) {
     OutboxDeliveries.await();
@@ -374,7 +380,10 @@ public final class SpringCache implements Cache, NativeCaching {
     return result;
   }
 
-  /** Unlike a dependent stage, passes failures on unwrapped and passes cancellation back. */
+  /**
+   * Forwards the source's outcome. Unlike a dependent stage, it unwraps failures and propagates
+   * cancellation to the source.
+   */
   private static void relay(
       CompletableFuture<?> source,
       CompletableFuture<Object> result,
@@ -399,7 +408,10 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /** Spring wraps what a method throws, and unwraps it only where it is thrown at the call. */
+  /**
+   * Calls the loader, and turns an exception into a failed future. It removes Spring's wrapper,
+   * which Spring would not unwrap inside a future.
+   */
   private static <T> CompletableFuture<T> started(Supplier<CompletableFuture<T>> valueLoader) {
     try {
       return valueLoader.get();
@@ -411,8 +423,9 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * Stores the result of a call that {@link OpenLoad#goesThrough goes through}. Unlike a put, it
-   * leaves the key to any running load, including one around the call.
+   * Stores the result of a call that {@link OpenLoad#goesThrough is nested too deeply to be
+   * protected}. Unlike a put, it stores nothing while the key is being loaded, even by an enclosing
+   * call.
    */
   private void fill(Object key, @Nullable Object value) {
     if (!mayStore()) {
@@ -422,7 +435,7 @@ public final class SpringCache implements Cache, NativeCaching {
     try {
       putIfAbsent(key, value, policy.options.maxWait(Duration.ZERO).otherwise(Otherwise.fail()));
     } catch (PaddockException e) {
-      // The caller has its value, and has asked for no write.
+      // The caller has its value and did not ask for this write, so it must not fail.
     }
   }
 
@@ -470,8 +483,9 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /**
-   * A cache that writes immediately must repeat the puts that follow a row, because the row's
-   * delivery removes them. A later change of the key takes the place of that repetition.
+   * Marks a key as having an outbox row, in a cache that is not transaction-aware. Delivering the
+   * row removes the transaction's later puts, so those are repeated after the commit. A further
+   * change of the key replaces that repeated put.
    */
   private void noteRow(@Nullable Object key) {
     if (!policy.transactionAware
@@ -507,7 +521,10 @@ public final class SpringCache implements Cache, NativeCaching {
     var unused = cache.invalidateAsync(bound);
   }
 
-  /** At once also inside a transaction, as with Spring's other caches: its answer is the point. */
+  /**
+   * Acts immediately even in a transaction, as Spring's caches do, because the caller needs the
+   * result.
+   */
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
@@ -568,7 +585,10 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /** At once, and once more after the commit: others may load the old value until then. */
+  /**
+   * Evicts immediately, and again after the commit, because other callers may load the old value
+   * until then.
+   */
   @Override
   public boolean evictIfPresent(Object key) {
     if (onlyRecords(key)) {
@@ -624,7 +644,7 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /** At once, and once more after the commit, as {@link #evictIfPresent}. */
+  /** Clears immediately, and again after the commit, like {@link #evictIfPresent}. */
   @Override
   public boolean invalidate() {
     if (onlyRecords(null)) {
@@ -634,12 +654,13 @@ public final class SpringCache implements Cache, NativeCaching {
       clearAfterCommit();
     }
     clearNow(policy.prefixTag.get());
-    // Whether there was anything is not known, which is said so.
+    // Spring's contract asks for false if it is unknown whether there were entries.
     return false;
   }
 
   /**
-   * Adds a key's eviction, or a clear, to the outbox. Returns whether that is all there is to do.
+   * Adds a key's eviction, or a clear, to the outbox. Returns true if the call should only record
+   * it, and not evict yet.
    */
   private boolean onlyRecords(@Nullable Object key) {
     outbox()
@@ -668,12 +689,15 @@ public final class SpringCache implements Cache, NativeCaching {
     return policy.transactionAware && CacheTransaction.isActive();
   }
 
-  /** Whether the calling thread's transaction has changed what this key stands for. */
+  /** Returns whether the calling thread's transaction has a deferred write of this key. */
   private boolean isTouched(Object key) {
     return policy.transactionAware && isChanged(key);
   }
 
-  /** Keys that are not equal, such as 1 and 1L, may still name the same entry. */
+  /**
+   * Returns the formatted key for comparisons, because unequal keys such as 1 and 1L may name the
+   * same entry.
+   */
   private Object identity(Object bound) {
     return ByteBuffer.wrap(cache.configuration().keyFormat().format(bound));
   }

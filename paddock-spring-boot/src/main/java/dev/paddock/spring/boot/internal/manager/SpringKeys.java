@@ -30,11 +30,12 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Turns the keys of Spring's cache into bytes. What core's standard format takes stays as it is
- * there; several parameters are {@code (eu,42)}; a list or an array is {@code \list(1,2)}, and
- * sets, maps and requests of pages are alike; a record is {@code \Route(a,b)}. Different keys give
- * different text: commas, parentheses and backslashes inside parts are escaped by a backslash, and
- * so is a parenthesis or a backslash at the head of a text.
+ * Converts Spring's cache keys to bytes. Simple keys have the standard format. Several parameters
+ * become {@code (eu,42)}, a record {@code \Route(a,b)}, and a list or array {@code \list(1,2)}.
+ * Sets, maps and page requests follow the same pattern.
+ *
+ * <p>To keep different keys apart, a backslash escapes commas, parentheses and backslashes within a
+ * part, and a leading parenthesis or backslash in a simple key.
  */
 public final class SpringKeys implements KeyFormat<Object> {
   public static final SpringKeys INSTANCE = new SpringKeys();
@@ -113,7 +114,7 @@ public final class SpringKeys implements KeyFormat<Object> {
     return text.toString();
   }
 
-  /** Equal sets and maps have different orders, from process to process too. */
+  /** Sorts the parts, because equal sets and maps may iterate in different orders. */
   private static String sorted(String name, Stream<String> parts) {
     return parts.sorted().collect(Collectors.joining(",", name + "(", ")"));
   }
@@ -142,7 +143,7 @@ public final class SpringKeys implements KeyFormat<Object> {
   }
 
   private static String single(Object key) {
-    // Its subclasses for SQL mean other things, and some have no instant.
+    // Only Date itself, because some of its java.sql subclasses do not support toInstant.
     if (key.getClass() == Date.class) {
       return ((Date) key).toInstant().toString();
     }

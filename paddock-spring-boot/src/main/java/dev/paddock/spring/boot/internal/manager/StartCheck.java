@@ -10,7 +10,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cache.CacheManager;
 import org.springframework.core.env.Environment;
 
-/** Opens the caches that methods use, once all beans are there. */
+/** Creates and validates the caches of annotated methods once all singletons exist. */
 public final class StartCheck implements SmartInitializingSingleton {
 
   private final CacheMethods methods;

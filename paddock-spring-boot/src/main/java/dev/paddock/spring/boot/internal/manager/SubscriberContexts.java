@@ -35,7 +35,10 @@ public final class SubscriberContexts implements MethodInterceptor {
     this.caching = caching;
   }
 
-  /** Returns when the load that Spring asks for on this thread may begin. */
+  /**
+   * Returns a future that completes when the current call's publisher is subscribed to, so that its
+   * load may begin.
+   */
   static CompletableFuture<?> subscribed() {
     CompletableFuture<?> subscribed = SUBSCRIBED.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;
@@ -61,7 +64,10 @@ public final class SubscriberContexts implements MethodInterceptor {
         });
   }
 
-  /** Cacheable methods call each other, and none may wait for the subscriber of another. */
+  /**
+   * Runs a call with its own subscription future, so that a nested cacheable method never waits for
+   * the outer method's subscriber.
+   */
   private static @Nullable Object with(
       @Nullable CompletableFuture<?> subscribed, MethodInterceptor next, MethodInvocation call)
       throws Throwable {

@@ -20,13 +20,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Tells whether what the calling thread would load is committed data no older than the load, so
- * that it may be stored for everybody.
+ * Decides whether a value that the calling thread loads may be stored. It must be committed data
+ * that is no older than the load.
  *
- * <p>Without a transaction it is. Inside one it is if the transaction began with the cacheable
- * method itself, so has neither written nor read before, or if it is read-only and each of its
- * statements sees what has been committed by then. Spring does not tell whether a transaction has
- * written, so one that may is taken for one that has.
+ * <p>That holds outside a transaction, in a transaction that begins with the cacheable method
+ * itself, and in a read-only transaction at READ COMMITTED. Spring does not reveal whether any
+ * other transaction has written, so this class assumes that it has.
  */
 final class TransactionalReads {
   private static final boolean JDBC =
@@ -62,7 +61,7 @@ final class TransactionalReads {
             + CacheWarnings.ADOPT);
   }
 
-  /** Whether a load for this cache may be stored and shared. */
+  /** Returns whether a load for this cache may be stored and shared. */
   boolean mayBeStored() {
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       return true;
@@ -79,8 +78,8 @@ final class TransactionalReads {
   }
 
   /**
-   * Whether only the age of this thread's snapshot keeps a load from being stored, and the load
-   * runs on this thread, where the outbox can check that age.
+   * Returns whether a load may be stored if the outbox finds its snapshot recent enough. That
+   * requires a read-only transaction, and a load that runs on this thread.
    */
   boolean mayBeChecked(CacheConfiguration<?, ?> configuration) {
     CacheTransaction changes = CacheTransaction.current();
@@ -98,9 +97,9 @@ final class TransactionalReads {
     return JDBC && Databases.readCommittedByDefault();
   }
 
-  /** Apart, so that applications without JDBC need no classes of it. */
+  /** Isolates the JDBC calls, so that the outer class loads without Spring JDBC. */
   private static final class Databases {
-    /** Whether connections of a data source read committed data by default. Asked once for each. */
+    /** Caches whether each data source's default isolation level is READ COMMITTED. */
     private static final Map<Object, Boolean> KNOWN =
         Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -133,7 +132,7 @@ final class TransactionalReads {
         return holder.getConnection().getTransactionIsolation()
             == Connection.TRANSACTION_READ_COMMITTED;
       } catch (SQLException | RuntimeException e) {
-        // Not known: asked again the next time, and not stored until then.
+        // The level is unknown, so this load is not stored, and the next one asks again.
         return null;
       }
     }

@@ -14,11 +14,11 @@ import java.util.List;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
-/** The text of types: {@code java.util.List<com.example.Post>}. */
+/** Formats and parses type names such as {@code java.util.List<com.example.Post>}. */
 final class TypeNames {
   private TypeNames() {}
 
-  /** Returns the name of a type, the same for equal types of different makers. */
+  /** Returns a canonical name, which does not depend on the {@link Type} implementation. */
   static String of(Type type) {
     if (type instanceof ParameterizedType parameterized) {
       StringBuilder text = new StringBuilder(of(parameterized.getRawType())).append('<');
@@ -35,7 +35,10 @@ final class TypeNames {
     return type.getTypeName();
   }
 
-  /** Tells whether a type leaves nothing open, so that what is stored can't choose a class. */
+  /**
+   * Returns false for {@code Object} and type variables, with which stored data could choose any
+   * class.
+   */
   static boolean isClosed(Type type) {
     if (type instanceof TypeVariable<?>) {
       return false;
@@ -47,7 +50,7 @@ final class TypeNames {
   }
 
   /**
-   * Reads a type.
+   * Parses a type name.
    *
    * @throws IllegalArgumentException if the text is malformed or names no class
    */

@@ -158,7 +158,8 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   /**
-   * Whether this very object came from {@link #snapshot}, as opposed to a caller's own decoding.
+   * Returns whether this instance came from {@link #snapshot}, and so may be shared with other
+   * callers.
    */
   boolean isSnapshot(Object value) {
     return snapshots.contains(value);
@@ -173,7 +174,10 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /** A value that can't be stored gets an empty payload, which every reader treats as a miss. */
+  /**
+   * Encodes a value. One that can't be stored gets an empty payload, which every reader treats as a
+   * miss.
+   */
   @Override
   public byte[] encode(Object value) {
     try {
@@ -215,7 +219,10 @@ public final class ValueTypes implements Codec<Object> {
     return fields.payload(fields.codec().encode(tree));
   }
 
-  /** An omitted field may match only for now, if an initializer such as now() restored it. */
+  /**
+   * Returns whether the JSON names every field. A round trip alone is no proof, because an
+   * initializer such as {@code now()} may have restored an omitted field by chance.
+   */
   private static boolean hasAllFields(byte[] payload, List<?> tree) {
     String json = new String(payload, UTF_8);
     return TreeWriter.fieldNames(tree)
@@ -316,7 +323,7 @@ public final class ValueTypes implements Codec<Object> {
     }
     Form form = forms.get(name);
     if (form == null) {
-      // The name is left out: it may be anything.
+      // The message omits the name, because stored data is untrusted.
       throw new CodecException("the payload is of a type that this cache does not hold", null);
     }
     return form.codec().decode(body);
@@ -335,7 +342,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /** A payload name and the codec of its bodies. */
+  /** One way to encode values: the name that starts a payload, and the codec for the rest. */
   private final class Form {
     private final String name;
     private final Type type;

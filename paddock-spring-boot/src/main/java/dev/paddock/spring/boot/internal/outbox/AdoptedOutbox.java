@@ -23,7 +23,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Records the writes of adopted caches, and evicts in place of values that a commit outdated. */
+/**
+ * Records the writes of adopted caches in the outbox. If a commit has outdated the value of a put,
+ * it evicts the key instead.
+ */
 record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDecorator {
   AdoptedOutbox(OutboxRecorder recorder) {
     this(recorder, new HeldPuts());
@@ -116,7 +119,8 @@ record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDec
           check == null ? put::store : () -> storeChecked(put, check, fill);
       if (fill) {
         CompletionStage<?> sent = send.get();
-        // A fill has no place in the order of writes, so a rollback's eviction can overtake it.
+        // Fills are not ordered with other writes, so a rollback must evict again once the fill has
+        // ended.
         recorder.onRollback(() -> sent.whenComplete((stored, failure) -> undo(put)));
       } else if (unfinished == null) {
         put.enqueue(send);

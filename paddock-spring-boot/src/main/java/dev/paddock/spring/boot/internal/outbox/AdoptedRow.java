@@ -39,7 +39,8 @@ import org.springframework.data.redis.util.ByteUtils;
  * payload is a kind byte, the length and UTF-8 bytes of the cache's name, for a put the SHA-256 of
  * its value, and the key or pattern.
  *
- * <p>A clear that keeps values is never stored. It has their number, and each one's key and digest.
+ * <p>The payload of a clear that keeps some values also has their count, keys and digests. Such a
+ * payload is only used in memory.
  *
  * @param kept the digests of the values that are to stay
  */
@@ -51,7 +52,10 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   private static final int DIGEST_BYTES = 32;
   private static final int READ_BATCH = 250;
 
-  /** Records an eviction. With a value, delivery evicts any value but that one. */
+  /**
+   * Records an eviction. If a value is given, the delivery skips the eviction while the key holds
+   * that value.
+   */
   static void insert(
       OutboxTransaction rows, AdoptedCache cache, KeyRange range, byte @Nullable [] value)
       throws SQLException {
@@ -125,7 +129,10 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     }
   }
 
-  /** Asks what to spare only when no earlier load can replace it any more. */
+  /**
+   * Clears the range, apart from the kept keys. It revokes the leases before it determines those
+   * keys, so that no earlier load can still overwrite them.
+   */
   private void clear(StoreWriters writers, FactoryRoute route, Supplier<Set<KeyRange>> sparing) {
     Deleter deleter = writers.deleterOn(route, cache);
     deleter.revokeAll(range.bytes(), key -> false).toCompletableFuture().join();
@@ -140,7 +147,10 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     deleter.deleteAll(range.bytes(), sweep).toCompletableFuture().join();
   }
 
-  /** Returns the kept keys that hold their values, once the puts in progress have arrived. */
+  /**
+   * Waits for the puts in progress, and returns the kept keys that still hold their expected
+   * values.
+   */
   private Set<KeyRange> intact(AdoptedWrites writes, FactoryRoute route) {
     Set<KeyRange> intact = new HashSet<>();
     for (Iterator<KeyRange> keys = kept.keySet().iterator(); keys.hasNext(); ) {

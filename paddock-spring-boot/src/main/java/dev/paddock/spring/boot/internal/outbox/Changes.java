@@ -26,7 +26,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One engine's view of the change log: deliveries are recorded in it, and values are checked. */
+/**
+ * Records deliveries in an engine's change log, and checks values against it. A value is
+ * <em>late</em>, and is not stored, if its key or cache has changed since the value could have been
+ * read.
+ *
+ * <p>The log holds the last 16,384 changes, and nothing from before a restart, failover or {@code
+ * FLUSHALL}. A value that is older than the log counts as late, as does every value while Redis is
+ * down. So may a put that closely follows an eviction without an outbox row, because that eviction
+ * is logged in the background. Each of these costs a miss.
+ */
 final class Changes {
 
   private static final Duration START_WAIT = Duration.ofSeconds(2);
@@ -35,7 +44,10 @@ final class Changes {
   private final ChangeLog log;
   private final boolean cluster;
 
-  /** Not null for adopted caches, which may share keys and so have no space of their own. */
+  /**
+   * The deleter of adopted caches, or null for Paddock's own. Adopted caches may share keys, so
+   * their keys are logged without a cache prefix.
+   */
   private final @Nullable Deleter adopted;
 
   Changes(Paddock paddock, @Nullable KeyDeleter adopted) {
@@ -54,7 +66,10 @@ final class Changes {
     Workers.awaitQuietly(touch(), START_WAIT);
   }
 
-  /** Keeps the log from expiring, because a new one vouches for no value that is older than it. */
+  /**
+   * Keeps the log from expiring, because every value that is older than a new log would count as
+   * late.
+   */
   CompletableFuture<?> touch() {
     return log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY, null);
   }
@@ -63,7 +78,7 @@ final class Changes {
     return log.isAvailable();
   }
 
-  /** A tag stands for its whole cache. */
+  /** Logs the change of a row. A tag invalidation is logged as a change of the whole cache. */
   CompletableFuture<?> record(Invalidation invalidation, byte @Nullable [] custom, long writer) {
     if (custom == null) {
       boolean oneKey = invalidation.kind() == Invalidation.Kind.KEY;
@@ -78,15 +93,16 @@ final class Changes {
   }
 
   /**
-   * Sends a recorded row. An adopted key needs the leases of both routes revoked, which its deleter
-   * does in the same command. If that fails, the engine's attempt still queues a replay.
+   * Sends the invalidation of a row that has been logged. For an adopted key, the deleter revokes
+   * both its direct and its signal lease in the same command. If that fails, the engine tries too,
+   * so that a replay is queued.
    */
   CompletionStage<?> send(Invalidation invalidation, Supplier<CompletionStage<?>> byEngine) {
     if (adopted == null) {
       return byEngine.get();
     }
     KeyRange key = KeyRange.key(invalidation.subject());
-    // The other route's lease may be on the shard that has failed.
+    // The key's signal lease may be on the shard that has failed.
     CompletionStage<?> evicted =
         cluster && !log.isAvailable()
             ? adopted.revoke(List.of(key)).thenCompose(done -> adopted.delete(key.bytes(), null))
@@ -97,12 +113,12 @@ final class Changes {
             failure -> byEngine.get().thenCompose(sent -> CompletableFuture.failedFuture(failure)));
   }
 
-  /** Names a key, or without one the whole cache. */
+  /** Returns the log's identifier for a key, or for the whole cache if the key is null. */
   ByteBuffer subjectOf(String name, Cache<Object, ?> engine, @Nullable Object key) {
     return ByteBuffer.wrap(key == null ? ofCache(name) : ofKey(invalidator.ofKey(engine, key)));
   }
 
-  /** Nobody waits for this record. If it fails, so do the checks of this process. */
+  /** Logs a change without waiting. If that fails, this process's value checks fail too. */
   void recordInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
@@ -110,10 +126,10 @@ final class Changes {
   }
 
   /**
-   * Returns the check of a value.
+   * Creates the check of whether a value is late.
    *
-   * @param sinceNanos the {@link System#nanoTime} before which nothing of the value was read
-   * @param writer the thread whose own commits do not outdate it
+   * @param sinceNanos the earliest {@link System#nanoTime} at which the value may have been read
+   * @param writer the thread whose own commits do not outdate the value
    */
   ValueCheck check(
       String name,

@@ -19,18 +19,17 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
 /**
- * One database, as a {@code DataSource} without routing reaches it. MySQL's databases count as
- * schemas here.
+ * The database behind a non-routing {@code DataSource}. MySQL's databases count as schemas here.
  *
  * @param label names it in warnings and meters, where a URL could reveal a password
  * @param url may contain a password, so it is only ever compared
  * @param home the schema in which its connections start
- * @param schemas those that have a table of the outbox's name; none if the name includes a schema
+ * @param schemas the schemas that have an outbox table; empty if the table's name includes a schema
  */
 record Database(
     String label, DataSource source, String url, String user, String home, Set<String> schemas) {
 
-  /** Returns the targets of routing data sources, and the others themselves, by label. */
+  /** Returns the data sources by label, with each routing data source replaced by its targets. */
   static Map<String, DataSource> targets(Map<String, DataSource> sources) {
     Map<String, DataSource> targets = new LinkedHashMap<>();
     sources.forEach((label, source) -> collect(label, source, targets));
@@ -53,7 +52,7 @@ record Database(
             .getResolvedDataSources()
             .forEach((key, target) -> collect(label + "." + key, target, targets));
       } catch (IllegalStateException notResolved) {
-        // A subclass that finds its targets itself.
+        // This subclass resolves its targets itself, so treat it as a single database.
       }
     }
     if (targets.size() == before && !targets.containsValue(source)) {
@@ -86,7 +85,10 @@ record Database(
     }
   }
 
-  /** PostgreSQL finds a table in any schema of the search path. */
+  /**
+   * Returns whether the unqualified table name resolves. PostgreSQL looks in every schema of the
+   * search path.
+   */
   private static boolean resolves(Connection connection, String table) {
     try (PreparedStatement query =
         connection.prepareStatement("SELECT 1 FROM " + table + " WHERE 1 = 0")) {
@@ -100,13 +102,17 @@ record Database(
     return String.valueOf(connection.getMetaData().getURL());
   }
 
-  /** Costs a round trip on MySQL, which appends the client's address. */
+  /**
+   * Returns the user name, without the client address that MySQL appends. Costs a round trip on
+   * MySQL.
+   */
   static String userOf(Connection connection) throws SQLException {
     return String.valueOf(connection.getMetaData().getUserName()).replaceFirst("@[^@]*$", "");
   }
 
   /**
-   * Whether the URLs differ at most in their parameters, which may or may not select a database.
+   * Returns whether the URLs differ at most in their parameters, which may or may not select a
+   * database.
    */
   boolean mayEqual(Database other) {
     return url.split("\\?", 2)[0].equals(other.url.split("\\?", 2)[0]);
@@ -117,20 +123,20 @@ record Database(
     return label;
   }
 
-  /** Costs a round trip on PostgreSQL. */
+  /** Returns the current schema, or the catalog on MySQL. Costs a round trip on PostgreSQL. */
   static String schemaOf(Connection connection) throws SQLException {
     String schema = connection.getSchema();
     return String.valueOf(schema != null ? schema : connection.getCatalog());
   }
 
-  /** Returns the schema with the table that a connection to this database writes to. */
+  /** Returns the schema of the outbox table that this connection writes to. */
   String tableSchemaOf(Connection connection) throws SQLException {
     String schema = schemaOf(connection);
 
     return schemas.contains(schema) ? schema : home;
   }
 
-  /** Whether the table is there and can be changed, which it cannot on a replica. */
+  /** Returns whether the table exists and is writable. It is not writable on a replica. */
   boolean canWrite(String table) throws SQLException {
     return succeeds("UPDATE " + table + " SET state = state WHERE 1 = 0", null);
   }
@@ -147,7 +153,10 @@ record Database(
     return succeeds("SELECT 1 FROM " + table + " WHERE outbox_name = ? LIMIT 1", outbox);
   }
 
-  /** Throws only if there is no connection. */
+  /**
+   * Returns whether a statement succeeds and, if it is a query, finds a row. Throws only if the
+   * connection fails.
+   */
   private boolean succeeds(String sql, @Nullable String parameter) throws SQLException {
     try (Connection connection = source.getConnection()) {
       try (PreparedStatement statement = connection.prepareStatement(sql)) {

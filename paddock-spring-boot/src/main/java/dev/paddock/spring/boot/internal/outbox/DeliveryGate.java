@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** Ends deliveries before Spring stops the connection factories. The rest stays in the table. */
+/**
+ * Stops deliveries before Spring stops the connection factories. Undelivered rows stay in the
+ * table.
+ */
 final class DeliveryGate {
   private static final Duration STOP_WAIT = Duration.ofSeconds(1);
 

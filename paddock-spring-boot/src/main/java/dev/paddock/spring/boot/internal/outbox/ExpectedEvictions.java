@@ -10,8 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evictions that got a row before this thread's commit, and that Spring performs after it. A
- * second entry in the change log would outdate the values that were read in between.
+ * Remembers the evictions that got an outbox row before this thread's commit, and that Spring
+ * performs after it. They must not be logged again, because that would outdate the values read in
+ * between.
  */
 final class ExpectedEvictions {
   private static final ThreadLocal<@Nullable Set<ByteBuffer>> SUBJECTS = new ThreadLocal<>();

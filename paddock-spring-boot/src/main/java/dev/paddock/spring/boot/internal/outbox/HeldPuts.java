@@ -11,8 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Background puts that wait, in place of their thread, for deliveries that could evict them. Their
- * keys have been evicted, so dropping one costs only a miss. A later write of the key drops it.
+ * Delays background puts until the outbox deliveries that could evict them have ended, without
+ * blocking their threads. A later write of the key discards a delayed put. That costs only a miss,
+ * because the key has already been evicted.
  */
 final class HeldPuts {
   private static final int MAX_HELD = 10_000;
@@ -42,7 +43,7 @@ final class HeldPuts {
         executor);
   }
 
-  /** Call it before a write begins. */
+  /** Discards the delayed puts in a range. Call it before a write of that range begins. */
   void drop(KeyRange range) {
     if (!range.isPattern()) {
       held.remove(range);

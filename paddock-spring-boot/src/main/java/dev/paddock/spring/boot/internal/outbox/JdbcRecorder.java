@@ -26,7 +26,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Inserts outbox rows on the connections that Spring has bound to the caller's transaction, and
- * knows how old the caller's values may be.
+ * creates the checks for {@linkplain Changes late values}.
+ *
+ * <p>A loaded value dates from the start of its snapshot or JPA session. The value of a put dates
+ * from the start of its call, transaction or session, whichever came first.
  */
 final class JdbcRecorder implements OutboxRecorder {
 
@@ -43,7 +46,7 @@ final class JdbcRecorder implements OutboxRecorder {
   private final Changes changes;
   private final long startNanos = System.nanoTime();
 
-  /** The names of the transactions that all recorders of the application have reported. */
+  /** The names of the transactions that have already caused a warning, shared by all recorders. */
   private final Set<String> warned;
 
   JdbcRecorder(Relays relays, List<DataSource> sources, Changes changes, Set<String> warned) {
@@ -157,8 +160,9 @@ final class JdbcRecorder implements OutboxRecorder {
     if (call != null) {
       began = TransactionStart.earlier(began, call.startNanos);
     }
-    // A put follows its own commits, but a loaded value may precede them. So may one that
-    // application code has read before an inner transaction.
+    // A put normally includes its own thread's commits, so they do not make it late. They do count
+    // for a loaded value, and for a direct put after an inner transaction, because those values may
+    // have been read first.
     long writer =
         intent == WriteIntent.FILL || (intent == WriteIntent.OTHER && OutboxRows.hasInnerCommit())
             ? ChangeLog.NOBODY

@@ -9,24 +9,26 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A synchronization of which each transaction has one instance per class, found in constant time.
+ * A synchronization that is registered at most once per transaction and class, and is found in
+ * constant time.
  *
- * <p>Spring copies and sorts its synchronizations for whoever lists them, and a transaction-aware
- * cache adds one for each write. But it keeps them in a set, so registering a second instance meets
- * the first in {@link #equals}. Unlike a thread-local or a bound resource, that is also right for a
- * transaction that begins in the completion callback of another.
+ * <p>Searching Spring's synchronizations is slow, because Spring copies and sorts them each time,
+ * and a transaction-aware cache adds one per write. Instead, this class relies on Spring keeping
+ * them in a set: registering a second instance calls {@link #equals} with the first, which captures
+ * it. Unlike a thread-local or a bound resource, that also works for a transaction that begins in
+ * another's completion callback.
  */
 abstract class OncePerTransaction implements TransactionSynchronization {
   private OncePerTransaction registered = this;
 
-  /** Registers this new instance and returns it, unless the transaction already has one. */
+  /** Returns the transaction's instance of this class, registering this one if there is none. */
   final OncePerTransaction register() {
     TransactionSynchronizationManager.registerSynchronization(this);
     return registered;
   }
 
   @Override
-  @SuppressWarnings("EqualsGetClass") // The class is the identity.
+  @SuppressWarnings("EqualsGetClass") // All instances of one class are equal by design.
   public final boolean equals(@Nullable Object other) {
     if (!(other instanceof OncePerTransaction first) || first.getClass() != getClass()) {
       return false;

@@ -37,8 +37,13 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
- * A call of an annotated method, as the outbox sees it. If a transaction commits inside the call,
- * Spring evicts too late for a row, so the annotations are evaluated just before that commit.
+ * Tracks a call of an annotated method for the outbox. If a transaction commits inside the call,
+ * Spring would evict too late to insert a row, so this class evaluates the annotations just before
+ * that commit.
+ *
+ * <p>If several transactions commit inside one call, each records and delivers the evictions. A
+ * clear is delivered after the first commit. For later commits, it is delivered when the method
+ * ends, or by the relay.
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
@@ -122,7 +127,9 @@ final class OutboxCall {
     return CURRENT.get() != null;
   }
 
-  /** Whether this thread is inside a method that evicts or puts, and so changes cached data. */
+  /**
+   * Returns whether this thread is inside a method that evicts or puts, and so changes cached data.
+   */
   static boolean isChanging() {
     OutboxCall frame = CURRENT.get();
     while (frame != null && !frame.changes()) {
@@ -135,7 +142,7 @@ final class OutboxCall {
     return !call.operations().stream().allMatch(Operation::isCacheable);
   }
 
-  /** Returns those of this thread's methods that began with a clear. */
+  /** Returns a {@link Refill} for each method on this thread's stack that began with a clear. */
   static List<Refill> refills() {
     List<Refill> refills = new ArrayList<>(0);
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
@@ -160,7 +167,10 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /** Delivers the clears that would otherwise remove the puts of a method that began with one. */
+  /**
+   * Delivers postponed clears before a refilling method's first put, so that they cannot remove its
+   * values later.
+   */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       Refill refill = frame.refill();
@@ -170,7 +180,10 @@ final class OutboxCall {
     }
   }
 
-  /** The call whose result this thread is putting. An asynchronous one has returned by then. */
+  /**
+   * Returns the call whose result this thread is putting. An asynchronous call is no longer on the
+   * stack by then.
+   */
   static @Nullable OutboxCall putting() {
     OutboxCall updating = UPDATING.get();
     return updating != null ? updating : CURRENT.get();
@@ -214,7 +227,10 @@ final class OutboxCall {
     return ResultKind.of(call.method()) == ResultKind.BLOCKING;
   }
 
-  /** Advice inside the transaction interceptor, which sees the result before the commit. */
+  /**
+   * Captures the method's result before the commit. This advice runs inside the transaction
+   * interceptor.
+   */
   static @Nullable Object captureResult(MethodInvocation invocation) throws Throwable {
     OutboxCall frame = CURRENT.get();
     if (frame == null || frame.entered || !frame.call.isCallOf(invocation)) {
@@ -307,7 +323,7 @@ final class OutboxCall {
     try {
       return canEvaluate(operation.getOperation().getKey()) ? operation.key(value) : null;
     } catch (RuntimeException e) {
-      // As for a condition.
+      // If the expression still fails when the method ends, Spring reports it.
       return null;
     }
   }

@@ -62,7 +62,10 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
     return bean;
   }
 
-  /** Advice outside the transaction interceptor, where the connection is in the pool. */
+  /**
+   * Waits for pending deliveries. This advice runs outside the transaction interceptor, so that no
+   * database connection is held meanwhile.
+   */
   private static @Nullable Object awaitDeliveries(MethodInvocation invocation) throws Throwable {
     OutboxRows.awaitDeliveriesIfReleased();
     try {
@@ -86,7 +89,10 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
   private enum Listener implements TransactionExecutionListener {
     INSTANCE;
 
-    /** Registers the rows now, so that they learn of the commit before any other callback. */
+    /**
+     * Registers the {@link OutboxRows} synchronization early, so that it runs first after the
+     * commit.
+     */
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
       if (failure != null || !transaction.isNewTransaction()) {

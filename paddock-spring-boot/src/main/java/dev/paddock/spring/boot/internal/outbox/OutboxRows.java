@@ -26,7 +26,14 @@ import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** The outbox rows of one transaction, which are delivered right after its commit. */
+/**
+ * The outbox rows of one transaction, which are delivered right after its commit.
+ *
+ * <p>A rollback evicts whatever the transaction has stored since it began to evict, clear or put.
+ * So do a commit that throws and a rollback to a savepoint. Other callers can see those values
+ * until then. After a rollback to a savepoint, recorded evictions are still delivered, and a
+ * transaction-aware cache still puts at the commit.
+ */
 final class OutboxRows extends OncePerTransaction {
   /** The innermost transaction that this thread has suspended. */
   private static final ThreadLocal<@Nullable OutboxRows> SUSPENDED = new ThreadLocal<>();
@@ -34,10 +41,16 @@ final class OutboxRows extends OncePerTransaction {
   final TransactionStart start = new TransactionStart();
   final OwnPuts puts = new OwnPuts();
 
-  /** Set while an eviction is recorded that Spring performed before the transaction's puts. */
+  /**
+   * True while recording a {@code beforeInvocation} eviction, which Spring ran before the
+   * transaction's puts.
+   */
   boolean recordsEarlierEviction;
 
-  /** Set while such a clear is recorded again, for a later commit inside its method. */
+  /**
+   * Set while recording a {@code beforeInvocation} clear again, for a further commit inside its
+   * method.
+   */
   @Nullable Refill repeatsClearOf;
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
@@ -65,7 +78,7 @@ final class OutboxRows extends OncePerTransaction {
   /** Whether the transaction has begun to change cached data, which it may then read back. */
   private boolean changing;
 
-  /** Whether a transaction that this one was suspended for has committed rows. */
+  /** Whether an inner transaction has committed rows while this one was suspended. */
   private boolean outdated;
 
   private record Postponed(
@@ -75,7 +88,10 @@ final class OutboxRows extends OncePerTransaction {
 
   private OutboxRows() {}
 
-  /** Returns the rows of this thread's transaction, or null if no write can be part of one. */
+  /**
+   * Returns the rows of this thread's transaction, or null if there is none, it is read-only or it
+   * has committed.
+   */
   static @Nullable OutboxRows current() {
     OutboxRows rows = active();
     return rows == null ? null : rows.ifWritable();
@@ -112,7 +128,10 @@ final class OutboxRows extends OncePerTransaction {
     return open;
   }
 
-  /** Other resources, such as the application's own, may stay bound through any transaction. */
+  /**
+   * Returns whether the transaction is active, or suspended with its connection still bound. Other
+   * resources are ignored, because they may stay bound across transactions.
+   */
   private boolean isReachable() {
     return resourcesAtSuspension == null
         || TransactionSynchronizationManager.getResourceMap().values().stream()
@@ -134,7 +153,10 @@ final class OutboxRows extends OncePerTransaction {
     return owner == null ? current() : owner.ifWritable();
   }
 
-  /** Whether this thread has committed rows in a new transaction since its current one began. */
+  /**
+   * Returns whether this thread has committed rows in a new transaction since its current one
+   * began.
+   */
   static boolean hasInnerCommit() {
     OutboxRows rows = active();
     return rows != null && rows.outdated;
@@ -144,7 +166,7 @@ final class OutboxRows extends OncePerTransaction {
     return readOnly || committed ? null : this;
   }
 
-  /** Returns false if the connection's database is known to take no rows. */
+  /** Adds a row. Returns false if the connection's database is known to reject inserts. */
   boolean insert(Relays relays, DataSource source, Connection connection, OutboxRecorder.Row row)
       throws SQLException {
     Destination destination = new Destination(relays, source);
@@ -209,9 +231,10 @@ final class OutboxRows extends OncePerTransaction {
   }
 
   /**
-   * Promises a call of {@link #insertDeferred} before the commit. The rows are then one batch, and
-   * no relay takes them from a long transaction's own delivery. On MySQL, an insert that is rolled
-   * back to a savepoint would also block every other writer.
+   * Buffers rows until {@link #insertDeferred}, which must be called before the commit. They are
+   * then inserted as one batch, and are too recent for a relay to take them before the transaction
+   * delivers them itself. On MySQL, an earlier insert that is rolled back to a savepoint would also
+   * block every other writer.
    */
   void deferInserts() {
     deferring = true;
@@ -246,7 +269,10 @@ final class OutboxRows extends OncePerTransaction {
     }
   }
 
-  /** Waits unless this thread may hold a connection, as in a transaction or an open session. */
+  /**
+   * Waits for this thread's deliveries, unless it may hold a database connection, as in a
+   * transaction or an open session.
+   */
   static void awaitDeliveriesIfReleased() {
     if (OutboxDeliveries.anyStarted()
         && TransactionSynchronizationManager.getResourceMap().isEmpty()
@@ -305,7 +331,10 @@ final class OutboxRows extends OncePerTransaction {
     }
   }
 
-  /** First, so that deferred puts keep their values and other callbacks read no old ones. */
+  /**
+   * Runs first, so that the delivery does not evict deferred puts, and other callbacks do not read
+   * old values.
+   */
   @Override
   public int getOrder() {
     return Ordered.HIGHEST_PRECEDENCE;

@@ -59,7 +59,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
 
   private static final Log log = Logs.of(Outboxes.class);
 
-  /** The outboxes of one name. */
+  /** The relays and connections of the outboxes that share a name. */
   private record Group(Relays relays, @Nullable AdoptedStore store, @Nullable SpareDelivery spare) {
     void close() {
       relays.close();
@@ -106,7 +106,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
       sources.put(name, other);
     }
     if (settings.getTable() != null && !settings.getTable().matches("[\\w$.]+")) {
-      // The name is part of the statements that look for the table.
+      // The name is concatenated into SQL statements.
       throw new InvalidPropertyException(
           "paddock.outbox.table",
           settings.getTable(),
@@ -149,7 +149,10 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
         "paddock.outbox.enabled", new IllegalStateException(reason));
   }
 
-  /** By now, migrations and schema scripts have run. */
+  /**
+   * Opens the outboxes. This waits for all singletons, so that migrations and schema scripts have
+   * run.
+   */
   @Override
   public void afterSingletonsInstantiated() {
     // The relay must also run for a lazy manager that this process never uses.
@@ -200,7 +203,10 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /** A factory that the application builds at runtime succeeds the one for the same server. */
+  /**
+   * Closes the outbox of an earlier factory for the same server, when the application replaces that
+   * factory at runtime.
+   */
   private void takeOver(String name, AdoptedStore store) {
     Group earlier = groups.get(name);
     AdoptedStore old = earlier == null ? null : earlier.store;
@@ -291,7 +297,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     return states;
   }
 
-  /** Just before the last replay of evictions. */
+  /** Makes the outboxes stop just before the final replay of failed evictions. */
   @Override
   public int getPhase() {
     return 2;

@@ -19,8 +19,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The values that a transaction, or a method that began with a clear, has put into adopted caches
- * and has not evicted since. Its own delivery spares them, because they are newer than its
- * evictions.
+ * and has not evicted since. Its own delivery keeps them, because they are newer than its
+ * evictions. A relay's delivery or a custom writer's clear removes them. Loaded values are never
+ * kept, because they may be the old row.
+ *
+ * <p>Putting the values again after the delivery could overwrite a later write. Their digests stay
+ * in memory, because older versions must be able to read every stored row. Paddock's own manager
+ * cannot compare stored bytes, so it does put after the delivery.
  */
 final class OwnPuts {
   private static final int MAX_PER_CACHE = 100_000;
@@ -45,7 +50,10 @@ final class OwnPuts {
     }
   }
 
-  /** Notes an eviction, which outdates the earlier puts unless it is only recorded late. */
+  /**
+   * Forgets the puts that an eviction covers. A {@code beforeInvocation} eviction that is recorded
+   * at the commit ran before those puts, so they stay.
+   */
   static void drop(AdoptedCache cache, KeyRange range) {
     OutboxRows current = OutboxRows.current();
     if (current != null && range.isPattern()) {
@@ -73,7 +81,10 @@ final class OwnPuts {
     return cleared.stream().anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
   }
 
-  /** Returns the payload of a row that spares the committing transaction's puts, if it has any. */
+  /**
+   * Returns a replacement payload that keeps the committing transaction's puts, or null if the row
+   * covers none.
+   */
   static byte @Nullable [] sparedBy(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
     OutboxRows rows = OutboxRows.delivering();

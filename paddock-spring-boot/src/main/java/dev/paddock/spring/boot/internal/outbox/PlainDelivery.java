@@ -32,7 +32,10 @@ final class PlainDelivery {
     this.store = store;
   }
 
-  /** Whether the last generation had to be read without a script. One precedes each delivery. */
+  /**
+   * Returns whether Redis refused the script that reads the generation, which runs before each
+   * delivery.
+   */
   boolean isNeeded() {
     return needed;
   }
@@ -53,7 +56,7 @@ final class PlainDelivery {
     return new KeyDeleter(store, store.route()).evict(KeyRange.key(key));
   }
 
-  /** Concurrent deliveries share one command. */
+  /** Reads the generation with INFO. Concurrent deliveries share one command. */
   private CompletionStage<Generation> info() {
     if (latest.isDone() && store.readsOnePrimary()) {
       latest =
@@ -73,7 +76,7 @@ final class PlainDelivery {
     return latest;
   }
 
-  /** Equals what the script yields for the same server. */
+  /** Computes the same generation as the script does for this server. */
   private static Generation generationOf(Properties info) {
     String ids =
         Stream.of("run_id", "master_replid")

@@ -17,8 +17,8 @@ import org.apache.commons.logging.Log;
 
 /**
  * A method that clears a cache first, and then puts values in several transactions. A row for each
- * commit would let a relay remove those values. So its later commits get none, and the clear is
- * repeated once when the method ends, around its puts.
+ * commit would let a relay remove those values. Its later commits therefore get no row. Instead,
+ * the clear is repeated once when the method ends, skipping the values that it has put.
  */
 final class Refill {
   private static final Log log = Logs.of(OutboxCall.class);
@@ -38,7 +38,10 @@ final class Refill {
     return !puts.of(cache).isEmpty();
   }
 
-  /** Returns whether the method has values to keep, and so takes on a clear in place of a row. */
+  /**
+   * Defers a clear to the end of the method if there are values to keep. Returns true in that case,
+   * and no row is needed.
+   */
   boolean takesOn(AdoptedWrites writes, KeyRange range) {
     boolean keeps = writes.writer().isDirect() && hasPutsIn(writes.cache());
     if (keeps) {
@@ -49,14 +52,14 @@ final class Refill {
 
   void finish() {
     for (Clear clear : owed) {
-      // Puts may be waiting for them.
+      // Background puts may still be waiting for earlier deliveries.
       OutboxDeliveries.await();
       AdoptedCache cache = clear.writes.cache();
       try {
         new AdoptedRow(cache.name(), clear.range, puts.of(cache))
             .deliver(clear.writes.writer().store());
       } catch (RuntimeException e) {
-        // The application has asked for one clear only, so this is not its failure.
+        // The application did not ask for this second clear, so it must not get the exception.
         log.warn(
             "Cache "
                 + Logs.escaped(cache.name())

@@ -23,9 +23,9 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outboxes of one name: one for each data source, and for each schema that is listed or that
- * this process writes to. Other schemas are only reported, because their rows may be those of
- * another installation with its own Redis.
+ * Finds the tables of a named outbox, and runs a relay for each. There is one for each data source,
+ * and for each schema that is listed or that this process writes to. Other schemas only get a
+ * warning, because their rows may be those of another installation with its own Redis.
  */
 final class Relays {
 
@@ -39,13 +39,16 @@ final class Relays {
   }
 
   /**
-   * Where the rows are.
+   * The configured places to look for outbox tables.
    *
    * @param sources the data sources of the application, by bean name
    */
   record Tables(Map<String, DataSource> sources, List<String> schemas, String table) {}
 
-  /** What a connection reveals. A data source's own settings may still select another database. */
+  /**
+   * Identifies a table by a connection's metadata. Equal locations may still be different
+   * databases, if their data sources have other settings.
+   */
   private record Location(String url, String user, String schema) {
     Location(Database database, String schema) {
       this(database.url(), database.user(), schema);
@@ -70,7 +73,7 @@ final class Relays {
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
   private volatile @Nullable Outbox first;
 
-  /** One that inserts by the plain name of the table, if there is any. */
+  /** An outbox that inserts by the unqualified table name, or null if there is none. */
   private volatile @Nullable Outbox plain;
 
   private volatile boolean closed;
@@ -85,7 +88,7 @@ final class Relays {
     this.periodically = periodically;
   }
 
-  /** Throws if no table at all can be relayed. */
+  /** Starts the relays. Throws if there is no usable table. */
   void start() {
     Map<String, DataSource> targets = Database.targets(tables.sources);
     if (targets.size() == 1 && tables.schemas.isEmpty()) {
@@ -94,7 +97,7 @@ final class Relays {
     }
     search();
     if (first == null) {
-      // This explains what is missing.
+      // Opening is expected to throw an exception that says what is missing.
       first = opener.open(targets.values().iterator().next(), tables.table, null);
     }
     searchLater();
@@ -119,12 +122,12 @@ final class Relays {
     if (refusingRows.contains(location)) {
       return null;
     }
-    // With the plain name, the row still goes where the connection is.
+    // An unqualified table name inserts into the connection's own schema.
     Outbox unqualified = plain;
     return unqualified != null ? unqualified : requireNonNull(first);
   }
 
-  /** Asks the connection only what its URL leaves open. */
+  /** Finds a connection's table. It queries the user and schema only if the URL is ambiguous. */
   private static Location locate(Connection connection, List<Database> sameUrl)
       throws SQLException {
     String user = sameUrl.size() > 1 ? Database.userOf(connection) : "";
@@ -160,7 +163,7 @@ final class Relays {
                       }),
               SEARCH_NANOS);
     } catch (RejectedExecutionException engineClosed) {
-      // Its relays have stopped too.
+      // The engine is closed, and the relays have stopped with it.
     }
   }
 
@@ -170,11 +173,14 @@ final class Relays {
         env.executor().execute(task);
       }
     } catch (RejectedExecutionException engineClosed) {
-      // Its relays have stopped too.
+      // The engine is closed, and the relays have stopped with it.
     }
   }
 
-  /** Opens what is missing. Databases may be down at startup, and tenants are added at runtime. */
+  /**
+   * Starts relays for tables that have none yet. It runs periodically, because databases may be
+   * down at startup and tenants may be added later.
+   */
   private void search() {
     lock.lock();
     try {
@@ -226,7 +232,7 @@ final class Relays {
         continue;
       }
       String label = database.label() + "." + schema;
-      // Names are never quoted, so no other name could reach the table.
+      // Identifiers are never quoted, so a schema whose name needs quotes is unreachable.
       String table = schema.matches("[A-Za-z_][\\w$]*") ? schema + "." + tables.table : null;
       boolean listed = tables.schemas.stream().anyMatch(schema::equalsIgnoreCase);
       if (table == null) {
@@ -263,7 +269,10 @@ final class Relays {
         .anyMatch(each -> each.mayEqual(database) && each.home().equals(schema));
   }
 
-  /** A table that cannot be written, as on a replica, is skipped until a row is written to it. */
+  /**
+   * Starts a table's relay. A table that cannot be written, as on a replica, is skipped until a row
+   * is written to it.
+   */
   private void open(Database database, Location location, String table, String label)
       throws SQLException {
     boolean written = requested.contains(location);
@@ -309,7 +318,9 @@ final class Relays {
     return closed && !replaced;
   }
 
-  /** Leaves the rows to another relay of this name. Transactions still get them. */
+  /**
+   * Stops these relays in favor of new ones with the same name. Transactions can still insert rows.
+   */
   void handOver() {
     replaced = true;
     close();

@@ -16,24 +16,27 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * When each JPA session was opened. A session answers with the entities that it has read before,
- * and with open-in-view it outlives its transactions.
+ * Records when each JPA session was opened. A session can return entities as old as itself, and
+ * with open-in-view it outlives its transactions.
  */
 final class Sessions {
   private static final Map<Object, Long> OPENED = Collections.synchronizedMap(new WeakHashMap<>());
 
-  /** From a bound resource to the provider's own session. Empty without JPA. */
+  /**
+   * The getters that lead from a thread-bound resource to the JPA provider's session. Empty without
+   * JPA.
+   */
   private static final List<Method> UNWRAP = unwrap();
 
   private Sessions() {}
 
-  /** Follows the sessions of a bean, if it is Spring's factory of an EntityManagerFactory. */
+  /** Tracks the sessions of a bean, if it is Spring's factory of an EntityManagerFactory. */
   static void follow(Object bean) {
     SpringInternals.onEntityManager(bean, session -> OPENED.put(session, System.nanoTime()));
   }
 
   /** Returns when the oldest session that is bound to this thread was opened, if that is known. */
-  @SuppressWarnings("ReferenceEquality") // Whether any step has applied.
+  @SuppressWarnings("ReferenceEquality") // Identity shows whether the resource was unwrapped.
   static @Nullable Long earliest() {
     Long earliest = null;
     for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {

@@ -29,6 +29,11 @@ import org.jspecify.annotations.Nullable;
  * Lets the relay use a new connection while the application's does not answer. Other instances may
  * be reading from Redis by then. Otherwise the relay stays on the application's connection, which
  * is sure to reach the server that the application reads.
+ *
+ * <p>Lettuce stays connected to a frozen primary, and waits up to 30 seconds between reconnects, so
+ * the relay switches after one to two seconds. A row's generation is read on the connection that
+ * delivers it, so a delivery to an old primary is repeated. Cluster clients and custom cache
+ * writers have no spare connection.
  */
 final class SpareDelivery implements DeliveryRoute {
 
@@ -83,7 +88,10 @@ final class SpareDelivery implements DeliveryRoute {
     this.usual = new Probe(store.route());
   }
 
-  /** Opens, replaces or closes the connection as needed. May block for a few seconds. */
+  /**
+   * Returns whether the relay should use the spare connection, which it opens, replaces or closes
+   * as needed. May block for a few seconds.
+   */
   boolean takesOver() {
     if (lock.tryLock()) {
       try {

@@ -14,15 +14,18 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.ResourceHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** When a transaction began, and so how old the data is that its thread can see. */
+/** Records when a transaction began, which bounds the age of the data that it can see. */
 final class TransactionStart {
   /** When this thread's last transaction ended. */
   private static final ThreadLocal<@Nullable Long> ENDED = new ThreadLocal<>();
 
-  /** A manager that is no bean reports no start, so the end of the last transaction stands in. */
+  /**
+   * The start time. A transaction manager that is not a bean reports none, so the default is the
+   * end of this thread's previous transaction.
+   */
   private @Nullable Long nanos = ENDED.get();
 
-  /** Asking may cost a round trip. */
+  /** Caches whether each connection is at READ COMMITTED, because asking may cost a round trip. */
   private final Map<ConnectionHolder, Boolean> readsCommitted = new HashMap<>();
 
   void onBegin() {
@@ -38,7 +41,7 @@ final class TransactionStart {
    * thread can read, or null if there are none.
    *
    * @param origin when the outbox started
-   * @param forLoad whether to leave out a transaction that shows a query nothing older than itself
+   * @param forLoad whether to leave out a transaction in which each query sees the latest commits
    */
   static @Nullable Long earliest(long origin, boolean forLoad) {
     Long earliest = Sessions.earliest();
@@ -55,7 +58,10 @@ final class TransactionStart {
     return one != null && one - other < 0 ? one : other;
   }
 
-  /** Any resource but a connection may be a session that keeps what it has read, as in MyBatis. */
+  /**
+   * Returns whether the transaction uses only JDBC connections at READ COMMITTED. Any other
+   * resource may cache what it has read, as a MyBatis session does.
+   */
   private boolean seesCommits() {
     List<Object> resources =
         TransactionSynchronizationManager.getResourceMap().values().stream()

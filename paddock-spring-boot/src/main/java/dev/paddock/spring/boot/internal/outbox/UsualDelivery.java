@@ -41,7 +41,7 @@ final class UsualDelivery implements DeliveryRoute {
     return changes.invalidator();
   }
 
-  /** Only a custom writer knows where it keeps a key. */
+  /** Returns true for a clear, and for a custom writer, which may keep a key on any shard. */
   @Override
   public boolean spansShards(byte[] custom) {
     return adopted == null

@@ -8,7 +8,8 @@
  * <ul>
  *   <li>{@code AdoptedOutbox} decorates the writes of adopted caches, and {@code OutboxCall}
  *       follows an annotated method.
- *   <li>{@code JdbcRecorder} inserts rows, and {@code TransactionStart} dates a transaction.
+ *   <li>{@code JdbcRecorder} inserts rows, and {@code TransactionStart} records when a transaction
+ *       began.
  *   <li>{@code Outboxes} and {@code Relays} run a relay for each table, and {@code SpareDelivery}
  *       bypasses a stuck connection.
  * </ul>

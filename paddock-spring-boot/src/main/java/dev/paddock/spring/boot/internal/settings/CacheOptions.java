@@ -32,7 +32,7 @@ import org.springframework.core.Conventions;
 import org.springframework.util.DigestUtils;
 import org.springframework.util.unit.DataSize;
 
-/** Which property sets which option of a cache. */
+/** Maps the {@code paddock.*} cache properties to {@link CacheBuilder} options. */
 public final class CacheOptions {
   private static final List<Option<?>> ALL =
       List.of(
@@ -217,7 +217,7 @@ public final class CacheOptions {
   }
 
   /**
-   * Sets options by the cache's own properties, else by those for all caches.
+   * Applies the cache's properties to a builder, falling back to {@code paddock.defaults}.
    *
    * @throws InvalidPropertyException if a value is out of range
    */
@@ -245,7 +245,7 @@ public final class CacheOptions {
     }
   }
 
-  /** Sets the options with the given property names, if they are set for this very cache. */
+  /** Sets the options with the given property names, ignoring {@code paddock.defaults}. */
   public static void applyOwn(
       String cache,
       PaddockProperties properties,
@@ -259,8 +259,8 @@ public final class CacheOptions {
   }
 
   /**
-   * Returns the settings in force, whatever set them, under the names of their properties: text for
-   * durations, numbers, and booleans. A setting that is off and has no value for that is left out.
+   * Returns a cache's effective settings by property name, with durations as text. Unset and
+   * unlimited options are omitted.
    */
   public static Map<String, Object> inForce(CacheConfiguration<?, ?> configuration) {
     Map<String, Object> settings = new TreeMap<>();
@@ -311,14 +311,14 @@ public final class CacheOptions {
     }
   }
 
-  /** Returns a cache's own value of a property, else the one for all caches. */
+  /** Returns a cache's value of a property, falling back to {@code paddock.defaults}. */
   public static <T> Optional<T> get(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
     return own(cache, properties, setting)
         .or(() -> Optional.ofNullable(setting.apply(properties.getDefaults())));
   }
 
-  /** Returns the value of a property that is set for this very cache. */
+  /** Returns a cache's value of a property, ignoring {@code paddock.defaults}. */
   public static <T> Optional<T> own(
       String cache, PaddockProperties properties, Function<CacheSettings, @Nullable T> setting) {
     return variable(cache, properties, setting)
@@ -336,13 +336,13 @@ public final class CacheOptions {
         .findFirst();
   }
 
-  /** Whether a cache has properties of its own. */
+  /** Returns whether a cache has properties of its own. */
   public static boolean isConfigured(String cache, PaddockProperties properties) {
     return properties.getCaches().containsKey(cache)
         || !NamedSettings.variables(cache, properties).isEmpty();
   }
 
-  /** Returns a name for each group of settings, beginning with "" for the defaults. */
+  /** Returns the names of the configured caches, preceded by "" for the defaults. */
   public static Set<String> names(PaddockProperties properties) {
     Set<String> names = new LinkedHashSet<>(List.of(""));
     names.addAll(properties.getCaches().keySet());
@@ -430,7 +430,7 @@ public final class CacheOptions {
         .orElseGet(() -> cache.isEmpty() ? "paddock.defaults." + name : property(cache, name));
   }
 
-  /** Returns the prefix of a cache's properties in the form that suits every name. */
+  /** Returns the prefix of a cache's properties in bracket notation, which works for any name. */
   public static String bracketed(String cache) {
     return bracketed("paddock.caches", cache);
   }

@@ -6,15 +6,14 @@ package dev.paddock.spring.boot.internal.settings;
 
 import java.util.Objects;
 
-/** A property has a value that is out of range, or that contradicts another. */
+/** Thrown when a property's value is out of range or conflicts with another property. */
 public final class InvalidPropertyException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** The name of the property. */
   private final String property;
 
   public InvalidPropertyException(String property, Object value, RuntimeException cause) {
-    // A builder begins with its own name for the option.
+    // A builder's message starts with the Java name of the option, which would only confuse here.
     super(
         property
             + " = "

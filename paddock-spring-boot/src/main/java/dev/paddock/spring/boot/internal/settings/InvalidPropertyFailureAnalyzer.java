@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.settings;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Tells of a wrong property without a stack trace. */
+/** Reports an invalid property at startup without a stack trace. */
 public final class InvalidPropertyFailureAnalyzer
     extends AbstractFailureAnalyzer<InvalidPropertyException> {
   @Override

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The map behind {@code paddock.caches}. It also holds the environment variables for caches, which
- * fit no key, because a variable shows neither the case nor the separators of a cache's name.
+ * The map behind {@code paddock.caches}. It keeps settings from environment variables in a separate
+ * list, because a variable's name preserves neither the case nor the separators of a cache's name.
  */
 public final class NamedSettings extends LinkedHashMap<String, NamedCacheSettings> {
   private static final long serialVersionUID = 1;
@@ -28,7 +28,7 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
   final transient List<Variable> variables = new CopyOnWriteArrayList<>();
   transient boolean resolved;
 
-  /** Whether a refresh has brought values that startup has not checked. */
+  /** Whether a Spring Cloud refresh has rebound the properties, which may then be invalid. */
   transient volatile boolean refreshed;
 
   static NamedSettings of(PaddockProperties properties) {

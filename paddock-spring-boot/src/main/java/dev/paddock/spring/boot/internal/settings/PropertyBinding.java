@@ -46,17 +46,17 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Binds {@link PaddockProperties} as people type them. It accepts {@code early-refresh=true} and
- * environment variables for any cache name, and warns of numbers without a unit and of variables
- * that set nothing.
+ * Binds {@link PaddockProperties} leniently. It accepts {@code early-refresh=true} and environment
+ * variables for any cache name, and warns of numbers without a unit and of variables that set
+ * nothing.
  */
 public final class PropertyBinding implements ConfigurationPropertiesBindHandlerAdvisor {
   private static final String CACHES = "PADDOCK_CACHES_";
   private static final Pattern BARE_NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
 
   /**
-   * The variables of the CLI, the testkit and the build, and those that Kubernetes defines for a
-   * service named "paddock-...".
+   * Matches the environment variables that are not meant as properties: those of the CLI, the
+   * testkit and the build, and those that Kubernetes defines for a service named "paddock-...".
    */
   private static final Pattern NO_PROPERTY =
       Pattern.compile(
@@ -114,7 +114,10 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     return ("%s=%s has no unit, so it means %2$s " + advice + ".").formatted(name, text.strip());
   }
 
-  /** Spring applies it to the properties of all beans, so it leaves other roots alone. */
+  /**
+   * Handles the binding of {@link PaddockProperties}. Spring also calls it for all other properties
+   * beans, which it ignores.
+   */
   private static final class Handler extends AbstractBindHandler {
     private final Environment environment;
     private final Consumer<String> log;
@@ -128,7 +131,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     /** Whether the context has bound its properties bean. */
     private AtomicBoolean boundBefore = new AtomicBoolean();
 
-    /** The variable that is being bound apart from the other properties. */
+    /** The name of the environment variable, if this handler binds just one. */
     private @Nullable String variable;
 
     Handler(BindHandler parent, Environment environment, Consumer<String> log) {
@@ -179,7 +182,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           warnings.add(warning);
         }
       }
-      // Spring loads the classes, but does not check their bound.
+      // Spring loads the classes, but does not check that they extend Throwable.
       if (isOurs()
           && name.getLastElement(Form.UNIFORM).equals("overloadexceptions")
           && result instanceof List<?> types) {
@@ -212,19 +215,28 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       return null;
     }
 
-    /** Spring Cloud binds the bean again. A failure would stop the whole refresh. */
+    /**
+     * Returns whether Spring Cloud is rebinding the bean. Errors are then only logged, because an
+     * exception would stop the whole refresh.
+     */
     private boolean isRefresh() {
       return properties != null && boundBefore.get();
     }
 
-    /** Newer versions of Spring Cloud bind a new instance first, which would warn twice. */
+    /**
+     * Logs a warning for the real bean only. Newer versions of Spring Cloud bind a temporary
+     * instance first, which would duplicate it.
+     */
     private void warn(String warning) {
       if (properties != null && NamedSettings.of(properties).resolved && warnings.add(warning)) {
         log.accept(warning);
       }
     }
 
-    /** Spring would report a property without a result as unknown. */
+    /**
+     * Marks a property as bound although it has no value, so that Spring does not report it as
+     * unknown.
+     */
     private void markBound(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
       super.onSuccess(name, target, context, "");

@@ -12,7 +12,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 
-/** Names the options of one cache by their properties. As it is, it suits Paddock's own manager. */
+/**
+ * Replaces builder option names in a cache's messages with its property names. This base class
+ * serves Paddock's own manager.
+ */
 public class PropertyWording extends Wording {
   private static final Map<String, String> OF_ENGINE =
       Map.of(
@@ -32,13 +35,17 @@ public class PropertyWording extends Wording {
   private final Supplier<String> cache;
   private final PaddockProperties properties;
 
-  /** The cache's name in properties can change. It is empty if only the defaults reach it. */
+  /**
+   * Creates the wording of a cache.
+   *
+   * @param cache supplies the cache's current name in properties, or "" if only the defaults apply
+   */
   public PropertyWording(Supplier<String> cache, PaddockProperties properties) {
     this.cache = cache;
     this.properties = properties;
   }
 
-  /** Whether a cache property has an effect on this kind of cache. */
+  /** Returns whether a cache property has an effect on this kind of cache. */
   protected boolean takes(String property) {
     return true;
   }

@@ -14,12 +14,15 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class BoundConnections {
   private BoundConnections() {}
 
-  /** The holder of the connection to which a session or a transaction has bound this thread. */
+  /**
+   * Returns the holder of the connection that a session or transaction has bound to this thread, or
+   * null.
+   */
   static @Nullable Object holder(RedisTemplate<?, ?> template) {
     return TransactionSynchronizationManager.getResource(template.getRequiredConnectionFactory());
   }
 
-  /** Whether the connection belongs to a Spring transaction that may write. */
+  /** Returns whether the connection belongs to a Spring transaction that may write. */
   static boolean isManaged(@Nullable Object holder) {
     return CacheTransaction.mayWrite()
         && holder instanceof ResourceHolderSupport support

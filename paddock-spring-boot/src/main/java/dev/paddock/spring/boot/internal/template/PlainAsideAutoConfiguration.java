@@ -38,7 +38,7 @@ public final class PlainAsideAutoConfiguration {
     try {
       return TemplateAsides.plain(PropertyBinding.bind(environment));
     } catch (BindException e) {
-      // Switching Paddock off must get an application started, whatever its other properties.
+      // With Paddock switched off, an invalid Paddock property must not prevent startup.
       Logs.of(PlainAsideAutoConfiguration.class)
           .warn(
               "No time-to-live property applies to a cache-aside until you correct " + e.getName());

@@ -39,10 +39,16 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
   private final PaddockProperties properties;
   private final Supplier<CallTrace> traces;
 
-  /** If false, opening an engine would create a bean, so calls during startup work without one. */
+  /**
+   * Whether engines may open during startup. It is false if that would create a bean, and early
+   * calls then run unprotected.
+   */
   private final boolean opensEarly;
 
-  /** Their engines open once all singletons exist, or at the first call. */
+  /**
+   * The cache-asides created during startup. Their engines open once all singletons exist, or at
+   * the first call.
+   */
   private final Set<Declared> declared = ConcurrentHashMap.newKeySet();
 
   private volatile boolean started;
@@ -91,13 +97,13 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traces);
   }
 
-  /** Asked for each call, because applications replace and restart their factories. */
+  /** Looks up the store on every call, because applications replace and restart their factories. */
   private @Nullable AdoptedStore storeOf(RedisTemplate<?, ?> template) {
     RedisConnectionFactory factory = template.getConnectionFactory();
     return adoption == null || factory == null ? null : adoption.storeOf(factory);
   }
 
-  /** Returns the names of those that were created during startup. */
+  /** Returns the names of the cache-asides that were created during startup. */
   public List<String> names() {
     return declared.stream().map(Declared::name).toList();
   }

@@ -33,7 +33,10 @@ class TemplateDeleter extends KeyDeleter {
     return direct;
   }
 
-  /** Sends the DELs that some writes start with as one. If that is refused, each sees a refusal. */
+  /**
+   * Starts several writes, and combines their first DELs into one command. If Redis refuses that
+   * command, each DEL is retried separately.
+   */
   CompletableFuture<?> joined(Function<Deleter, CompletableFuture<?>> writes) {
     collector = Thread.currentThread();
     try {
@@ -63,7 +66,7 @@ class TemplateDeleter extends KeyDeleter {
       return super.del(keys);
     }
     collected.addAll(List.of(keys));
-    // What only the joint command is refused for, such as CROSSSLOT, must not count against a key.
+    // The combined command may be refused where a single one is not, as with CROSSSLOT.
     return orIfRefused(sent, refusal -> super.del(keys));
   }
 

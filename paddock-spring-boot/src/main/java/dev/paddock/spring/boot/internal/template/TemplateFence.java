@@ -21,7 +21,16 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.springframework.data.redis.connection.RedisConnection;
 
-/** Fences the loads of the keys that a template writes. */
+/**
+ * Revokes the leases of the keys that a template writes, so that running loads cannot store.
+ *
+ * <p>A pipelined or queued write does not wait for its revocation, because that would cost a round
+ * trip per key, or half a timeout if the callers hold the whole pool. To still revoke first, a
+ * plain template's pipeline on Lettuce or Jedis carries the revocations itself, and a Spring
+ * transaction revokes at the commit, before EXEC. In any other pipeline, the revocation runs in the
+ * background. It also does in the application's own MULTI, where an extra command would change the
+ * reply of EXEC. Another process can then store a value in between, as it could without Paddock.
+ */
 record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     implements CommitRevocations.Target {
 
@@ -34,7 +43,10 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     return cache.writes().fence(keys, deleter(), OpenLoad.grants());
   }
 
-  /** Waits for the whole scan, as long as Redis keeps answering. */
+  /**
+   * Revokes the leases that match a pattern, and waits for the scan as long as Redis keeps
+   * responding.
+   */
   void fenceMatching(KeyRange pattern) {
     Pending fence = fence(List.of(pattern));
     Duration patience = store.commandTimeout().dividedBy(2);
@@ -43,7 +55,10 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     }
   }
 
-  /** Fences without waiting: if possible in the pipeline itself, ahead of the write. */
+  /**
+   * Revokes leases without waiting. If possible, the commands join the caller's pipeline, ahead of
+   * its write.
+   */
   void fenceInPipeline(List<KeyRange> keys, RedisConnection connection) {
     if (!direct || connection.isQueueing() || !Pipelines.areSupported(store.factory())) {
       fence(keys);
@@ -51,7 +66,10 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     }
     Deleter pipelined =
         new KeyDeleter(store, store.route()) {
-          /** Nobody sees a refusal here, so one key must not take the other with it. */
+          /**
+           * Sends one DEL per lease. The replies are never read, so a refused multi-key DEL could
+           * not be retried.
+           */
           @Override
           protected CompletionStage<?> del(byte[]... leases) {
             for (byte[] lease : leases) {

@@ -48,7 +48,7 @@ record TemplateKeyWriter<K, V>(
   }
 
   @Override
-  @SuppressWarnings("unchecked") // They are of the same template.
+  @SuppressWarnings("unchecked") // All keys belong to this template.
   public void delete(List<KeyWriter<V>> keys) {
     template.delete(keys.stream().map(each -> ((TemplateKeyWriter<K, V>) each).key).toList());
   }

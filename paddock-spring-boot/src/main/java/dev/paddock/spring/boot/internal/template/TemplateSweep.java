@@ -21,7 +21,7 @@ import org.springframework.data.redis.core.RedisTemplate;
 /** Deletes the keys that match a pattern on a template's own connection. */
 record TemplateSweep(RedisTemplate<?, ?> template, Supplier<byte[]> pattern) {
   /**
-   * Lists and deletes.
+   * Scans for the matching keys, and deletes them.
    *
    * @param managed whether Spring manages the MULTI, and so sends reads on another connection too
    */

@@ -128,7 +128,8 @@ public final class AllowedClasses {
     } catch (ClassNotFoundException | LinkageError e) {
       throw new UnsupportedValueException("it names a class that this application does not have");
     }
-    // These serve as array components and enums only: ClassLayout refuses to instantiate them.
+    // JDK classes serve as array components and enums only: ClassLayout refuses to instantiate
+    // them.
     if (type.isArray()
         || (ClassLayout.isJdk(type) && (type.isPrimitive() || name.startsWith("java.")))) {
       return type;

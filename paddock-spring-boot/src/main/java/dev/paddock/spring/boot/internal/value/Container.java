@@ -251,7 +251,10 @@ enum Container {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
-  /** Returns what callers see of a collection that may still be filling. */
+  /**
+   * Wraps the backing collection in a read-only view if this kind needs one. Items may still be
+   * added to the backing collection.
+   */
   Object view(Object backing) {
     return switch (this) {
       case SMALL_LIST_OF, LIST_OF, SINGLETON_LIST, READ_ONLY_LIST ->

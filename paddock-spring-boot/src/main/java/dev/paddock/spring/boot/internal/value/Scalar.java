@@ -146,7 +146,10 @@ record Scalar(String name, Function<Object, String> format, Function<String, ?> 
     BY_NAME.put(name, scalar);
   }
 
-  /** Adds a type whose text is exact for most values but not for all. */
+  /**
+   * Registers a type whose text form can lose information, so that each value is checked by parsing
+   * it back.
+   */
   private static <T> void addChecked(
       Class<T> type, Function<T, String> format, Function<String, T> parse) {
     add(

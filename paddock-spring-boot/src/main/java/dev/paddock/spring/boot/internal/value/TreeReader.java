@@ -140,7 +140,7 @@ public final class TreeReader {
     }
     Object instance = type.isRecord() ? null : layout.instantiate();
     objects.set(id, instance);
-    // Unknown fields are read too, because references count their objects.
+    // Unknown fields are read too, because references identify objects by their position.
     Map<Object, @Nullable Object> fields = new HashMap<>();
     stored.forEach((name, node) -> fields.put(name, node(node)));
     if (instance == null) {

@@ -68,7 +68,7 @@ public final class TreeWriter {
         new TreeWriter(type -> {}, true).node(second));
   }
 
-  /** Whether a tree may refer to one object twice, which plain JSON can't express. */
+  /** Returns whether a tree may refer to one object twice, which plain JSON can't express. */
   public static boolean hasReferences(@Nullable Object tree) {
     if (tree instanceof Map<?, ?> fields) {
       return fields.values().stream().anyMatch(TreeWriter::hasReferences);
