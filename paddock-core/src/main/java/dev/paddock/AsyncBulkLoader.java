@@ -14,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@link BulkLoader} for an asynchronous source. It returns a stage immediately, so no thread is
  * blocked while it loads. You can pass it wherever a {@code BulkLoader} is expected.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 @FunctionalInterface
 public interface AsyncBulkLoader<K, V> extends BulkLoader<K, V> {

@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  * A {@link Loader} for an asynchronous source. It returns a stage immediately, so no thread is
  * blocked while it loads. You can pass it wherever a {@code Loader} is expected, and create one
  * with {@link Loader#async}.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 @FunctionalInterface
 public interface AsyncLoader<K, V> extends Loader<K, V> {

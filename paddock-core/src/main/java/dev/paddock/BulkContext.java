@@ -6,12 +6,7 @@ package dev.paddock;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Lets a {@link BulkLoader} configure, complete or fail individual keys. It is thread-safe.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
- */
+/** Lets a {@link BulkLoader} configure, complete or fail individual keys. It is thread-safe. */
 public interface BulkContext<K, V> {
 
   /**

@@ -17,11 +17,7 @@ public final class BulkLoadException extends PaddockException {
   @SuppressWarnings("serial") // Keys and values need not be serializable.
   private final transient BulkResult<?, ?> result;
 
-  /**
-   * Creates an exception.
-   *
-   * @param result the outcome of each key, with at least one failure
-   */
+  /** Creates an exception for a result that has at least one failure. */
   public BulkLoadException(String message, BulkResult<?, ?> result) {
     super(message, result.failures().values().iterator().next());
     this.result = result;

@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the values of several keys from the source, typically with one query. See {@link
  * Cache#getAll(java.util.Collection, BulkLoader)}.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 @FunctionalInterface
 public interface BulkLoader<K, V> {

@@ -19,13 +19,10 @@ import java.util.Set;
  * @param absent the keys that have no value in the source
  * @param failures for each failed key, the exception that {@code get} would have thrown
  * @param stale the keys in {@code values} whose value is past its TTL
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public record BulkResult<K, V>(
     Map<K, V> values, Set<K> absent, Map<K, Throwable> failures, Set<K> stale) {
 
-  /** Copies the collections, keeping their order. */
   public BulkResult {
     values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     absent = Collections.unmodifiableSet(new LinkedHashSet<>(absent));

@@ -28,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * the same load, and a write through either stops that load from storing.
  *
  * <p>Only Paddock and test doubles should implement this interface.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public interface CacheAside<K, V> {
 
@@ -70,9 +67,7 @@ public interface CacheAside<K, V> {
   /**
    * Like {@link #get(Object, Duration, ValueLoader)}, but a loaded value never expires.
    *
-   * @param <T> the type of this key's value
    * @param <E> the checked exception of the loader, if it has one
-   * @throws E if the loader throws it
    */
   <T extends V, E extends Exception> @Nullable T get(K key, ValueLoader<T, E> loader) throws E;
 
@@ -86,9 +81,7 @@ public interface CacheAside<K, V> {
    * <p>The default implementation, for test doubles, calls {@code get} and {@code put}, and shares
    * no load. A decorator must override it.
    *
-   * @param <T> the type of this key's value
    * @param <E> the checked exception of the loader, if it has one
-   * @throws E if the loader throws it
    */
   @SuppressWarnings("unchecked") // The policy has checked the type.
   default <T extends V, E extends Exception> @Nullable T getWith(
@@ -170,7 +163,6 @@ public interface CacheAside<K, V> {
   /**
    * Loads a value from its source, such as a database.
    *
-   * @param <T> the type of the value
    * @param <E> the checked exception that it may throw
    */
   @FunctionalInterface

@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Each option can be set once. A builder is not thread-safe.
- *
- * @param <V> the type of the values
  */
 public final class CacheAsideBuilder<V> {
   /** Keeps messages from suggesting options that only a {@link Cache} has. */

@@ -63,8 +63,6 @@ import org.jspecify.annotations.Nullable;
  * @param returnWhenQueued whether a failed write returns once its invalidation is queued
  * @param adaptiveWaiting whether waiters may start another load if the first is overdue or they
  *     cannot use its result
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public record CacheConfiguration<K, V>(
     String name,

@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Instances are immutable and thread-safe. Each setter returns a modified copy, so you can
  * create options once and reuse them.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public final class CallOptions<K, V> {
   private final Duration maxWait;

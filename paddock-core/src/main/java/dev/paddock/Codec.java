@@ -10,8 +10,6 @@ package dev.paddock;
  *
  * <p>A codec must be thread-safe and must not keep references to its arguments. It never receives
  * null, because Paddock stores negative entries itself. An empty payload is an ordinary value.
- *
- * @param <V> the type of the values
  */
 public interface Codec<V> {
 

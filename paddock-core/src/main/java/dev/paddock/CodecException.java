@@ -16,11 +16,7 @@ import org.jspecify.annotations.Nullable;
 public class CodecException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /**
-   * Creates an exception.
-   *
-   * @param message must not contain the value, which may be sensitive
-   */
+  /** Creates an exception. The message must not contain the value, which may be sensitive. */
   public CodecException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

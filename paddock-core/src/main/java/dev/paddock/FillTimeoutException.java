@@ -17,7 +17,6 @@ public class FillTimeoutException extends PaddockException {
   /** The suggested delay before a retry. */
   private final Duration retryAfter;
 
-  /** Creates an exception with a suggested delay before retrying. */
   public FillTimeoutException(String message, Duration retryAfter) {
     super(message, null);
     this.retryAfter = retryAfter;

@@ -15,8 +15,6 @@ package dev.paddock;
  *
  * <p>Different keys must produce different bytes. Equal keys must produce the same bytes in every
  * process and every version of the application.
- *
- * @param <K> the type of the keys
  */
 @FunctionalInterface
 public interface KeyFormat<K> {

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the value of a key from the source, such as a database, when the cache does not have it. To
  * set a TTL or tags per value, use a {@link Loader} instead.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 @FunctionalInterface
 public interface KeyLoader<K, V> {

@@ -24,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A context belongs to one load, and changes have no effect after that load has ended. It is
  * thread-safe.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public interface LoadContext<K, V> {
 

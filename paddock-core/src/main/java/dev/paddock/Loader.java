@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the value of a key from the source, with a {@link LoadContext} that controls how the value
  * is stored. If you do not need the context, use a {@link KeyLoader}.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 @FunctionalInterface
 public interface Loader<K, V> {

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * @param state which of the three was found
  * @param value the value; null unless {@code state} is {@link State#PRESENT}
  * @param stale whether the value is past its TTL
- * @param <V> the type of the values
  */
 public record Lookup<V>(State state, @Nullable V value, boolean stale) {
 

@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes the weight of a near cache entry for {@link CacheBuilder#nearMaxWeight}. It must be fast
  * and thread-safe, and must not throw.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 @FunctionalInterface
 public interface NearWeigher<K, V> {

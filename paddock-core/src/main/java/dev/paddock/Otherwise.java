@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It does not apply when the caller's own loader throws. That caller gets a {@link
  * LoadFailedException}.
- *
- * @param <K> the type of the keys
- * @param <V> the type of the values
  */
 public sealed interface Otherwise<K, V> {
 
@@ -56,40 +53,23 @@ public sealed interface Otherwise<K, V> {
     return new LoadDegraded<>();
   }
 
-  /**
-   * Supplies a substitute for a value that is not available.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   */
+  /** Supplies a substitute for a value that is not available. */
   @FunctionalInterface
   interface Fallback<K, V> {
     /** Returns the substitute for a key, which may be null. */
     @Nullable V apply(K key);
   }
 
-  /**
-   * See {@link Otherwise#fail()}.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   */
+  /** See {@link Otherwise#fail()}. */
   record Fail<K, V>() implements Otherwise<K, V> {}
 
   /**
    * See {@link Otherwise#fallback}.
    *
    * @param function supplies the substitute
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
    */
   record UseFallback<K, V>(Fallback<? super K, ? extends V> function) implements Otherwise<K, V> {}
 
-  /**
-   * See {@link Otherwise#loadDegraded()}.
-   *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
-   */
+  /** See {@link Otherwise#loadDegraded()}. */
   record LoadDegraded<K, V>() implements Otherwise<K, V> {}
 }

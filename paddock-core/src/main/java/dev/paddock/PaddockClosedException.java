@@ -8,7 +8,6 @@ package dev.paddock;
 public class PaddockClosedException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** Creates an exception with the given message. */
   public PaddockClosedException(String message) {
     super(message, null);
   }

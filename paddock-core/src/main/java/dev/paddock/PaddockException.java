@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 public class PaddockException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** Creates an exception with a message and an optional cause. */
   protected PaddockException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 public class PaddockInterruptedException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** Creates an exception with a message and an optional cause. */
   public PaddockInterruptedException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

@@ -14,6 +14,5 @@ package dev.paddock;
  */
 @FunctionalInterface
 public interface PaddockListener {
-  /** Handles an event. */
   void onEvent(CacheEvent event);
 }

@@ -11,7 +11,6 @@ package dev.paddock;
 public class RecursiveLoadException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** Creates an exception with the given message. */
   public RecursiveLoadException(String message) {
     super(message, null);
   }

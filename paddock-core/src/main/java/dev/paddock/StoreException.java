@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 public class StoreException extends PaddockException {
   private static final long serialVersionUID = 1;
 
-  /** Whether the operation may have happened. */
   private final boolean mayHaveHappened;
 
   /**

@@ -13,7 +13,6 @@ package dev.paddock;
 public final class TooManyCallsException extends PaddockException {
   private static final long serialVersionUID = 1L;
 
-  /** Creates an exception with the given message. */
   public TooManyCallsException(String message) {
     super(message, null);
   }

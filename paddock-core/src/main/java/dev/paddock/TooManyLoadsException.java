@@ -15,7 +15,6 @@ package dev.paddock;
 public final class TooManyLoadsException extends PaddockException {
   private static final long serialVersionUID = 1L;
 
-  /** Creates an exception with the given message. */
   public TooManyLoadsException(String message) {
     super(message, null);
   }

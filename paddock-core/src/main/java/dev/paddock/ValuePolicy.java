@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Instances are immutable. Their functions run on the calling thread, possibly several times in
  * one call, and never receive null.
- *
- * @param <T> the type of the values
  */
 public final class ValuePolicy<T> {
   /** The TTL that means "do not store this value". Any TTL below 1 ms has that effect. */

@@ -12,10 +12,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/**
- * Delivers events to listeners. The first exception from a listener is logged, and later ones are
- * ignored.
- */
+/** Delivers events to listeners. It catches their exceptions, and logs only the first. */
 public final class Events<E> {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -69,10 +66,7 @@ public final class Events<E> {
     }
   }
 
-  /**
-   * Returns whether the current thread is inside a listener. It walks the stack, so keep it off hot
-   * paths.
-   */
+  /** Returns whether this thread is inside a listener. Slow, because it walks the stack. */
   public static boolean isInsideListener() {
     return StackWalker.getInstance()
         .walk(

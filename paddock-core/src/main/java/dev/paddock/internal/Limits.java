@@ -12,10 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Range checks for options. Each check returns its value, or throws an {@link
- * IllegalArgumentException} that names the option.
- */
+/** Range checks for options. Each returns its value or throws {@link IllegalArgumentException}. */
 public final class Limits {
   /** The longest tag, in bytes of UTF-8. */
   public static final int MAX_TAG_BYTES = 255;

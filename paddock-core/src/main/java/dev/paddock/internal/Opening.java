@@ -102,10 +102,7 @@ public final class Opening<S> {
     }
   }
 
-  /**
-   * Starts the first attempt if it was deferred. The future completes normally when that attempt
-   * ends, even if it fails.
-   */
+  /** Starts a deferred first attempt, and returns a future of its end. The future never fails. */
   public CompletableFuture<Boolean> demand() {
     Runnable attempt = isDeferred() ? deferred.getAndSet(null) : null;
     if (attempt != null) {

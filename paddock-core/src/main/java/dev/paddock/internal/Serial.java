@@ -17,10 +17,7 @@ public final class Serial {
   private final AtomicInteger pending = new AtomicInteger();
   private final Consumer<Throwable> onFailure;
 
-  /**
-   * Creates an executor that passes a task's exception to {@code onFailure} and then runs the next
-   * task.
-   */
+  /** Creates an executor that reports a task's exception and then runs the next task. */
   public Serial(Consumer<Throwable> onFailure) {
     this.onFailure = onFailure;
   }

@@ -146,11 +146,7 @@ public record AcquireReply(
     requireNonNull(reason, "reason");
   }
 
-  /**
-   * Returns whether the requester now holds the lease.
-   *
-   * @return true for {@code GRANTED}, {@code STALE_GRANTED} and {@code MINE}
-   */
+  /** Returns true for {@code GRANTED}, {@code STALE_GRANTED} and {@code MINE}. */
   public boolean granted() {
     return status == Status.GRANTED || status == Status.STALE_GRANTED || status == Status.MINE;
   }

@@ -26,11 +26,7 @@ import org.jspecify.annotations.Nullable;
 public record BarrierRequest(
     StoreKey key, byte[] space, String label, long aheadMillis, long ttlMillis) {
 
-  /**
-   * Checks the arguments.
-   *
-   * @throws IllegalArgumentException if a number is out of range
-   */
+  /** Throws {@link IllegalArgumentException} if a number is out of range. */
   public BarrierRequest {
     requireNonNull(key, "key");
     requireNonNull(space, "space");

@@ -52,11 +52,7 @@ public interface Environment {
    */
   long randomLong();
 
-  /**
-   * Returns a random number for jitter. It does not need to be unpredictable.
-   *
-   * @return a number from 0 inclusive to 1 exclusive, uniformly distributed
-   */
+  /** Returns a uniform random number in [0, 1) for jitter. It need not be unpredictable. */
   default double randomUnit() {
     return (randomLong() >>> 11) * 0x1.0p-53;
   }
@@ -64,7 +60,6 @@ public interface Environment {
   /** Stops the threads that this environment started. Calling it again has no effect. */
   void close();
 
-  /** A task that has been scheduled. */
   @FunctionalInterface
   interface Timer {
     /**

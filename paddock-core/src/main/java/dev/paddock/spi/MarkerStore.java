@@ -53,12 +53,7 @@ public interface MarkerStore {
       return (int) crc.getValue();
     }
 
-    /**
-     * Checks whether a tag may have been invalidated.
-     *
-     * @param label the tag's {@link BarrierRequest#label()}
-     * @return false if it is certainly not among the requested entries
-     */
+    /** Returns false if the tag with this label is certainly not among the requested entries. */
     public boolean mayContain(String label) {
       return !complete || hashes.contains(hash(label));
     }
@@ -93,12 +88,6 @@ public interface MarkerStore {
    */
   CompletionStage<Marker> append(BarrierRequest request);
 
-  /**
-   * Reads a cache's log.
-   *
-   * @param space the cache, see {@link StoreKey#space()}
-   * @param from the number of entries to skip
-   * @return the remaining entries
-   */
+  /** Reads the log of the cache with this {@link StoreKey#space()}, from the given index on. */
   CompletionStage<TagLog> readLog(byte[] space, long from);
 }

@@ -7,7 +7,6 @@ package dev.paddock.spi;
 /** The result of {@link FillStore#read}. */
 public sealed interface ReadReply {
 
-  /** A shared instance of {@link Missing}. */
   ReadReply MISSING = new Missing();
 
   /** The key holds an entry with a valid header. The reader decides whether it is fresh. */

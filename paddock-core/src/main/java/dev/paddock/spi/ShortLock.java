@@ -16,16 +16,13 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class ShortLock {
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Creates an unlocked, reentrant lock. */
   public ShortLock() {}
 
-  /** Acquires the lock. */
   @SuppressWarnings("LockNotBeforeTry")
   public void lock() {
     lock.lock();
   }
 
-  /** Releases the lock. */
   public void unlock() {
     lock.unlock();
   }

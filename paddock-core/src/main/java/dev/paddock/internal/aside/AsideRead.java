@@ -25,8 +25,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one {@code get}. It reads through the application's client, and enters a {@link ClaimLoop}
- * after a miss.
+ * Runs one {@code get}: a read with the application's client, and a {@link ClaimLoop} on a miss.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 final class AsideRead<V, E extends Exception> {
@@ -34,10 +33,7 @@ final class AsideRead<V, E extends Exception> {
   private final Coordinator coordinator;
   private final ValueLoader<? extends V, E> loader;
 
-  /**
-   * Whether Redis answered the first read with a miss. Only then would hand-written code store a
-   * value.
-   */
+  /** Whether the first read missed rather than failed. Only then would hand-written code store. */
   private boolean missed;
 
   AsideRead(AsideKey<V> key, ValueLoader<? extends V, E> loader) {
@@ -121,10 +117,7 @@ final class AsideRead<V, E extends Exception> {
     }
   }
 
-  /**
-   * Waits for this process's pending writes of the key, because Redis may still hold the value that
-   * they delete or replace.
-   */
+  /** Waits for this process's pending writes of the key, so that the old value is not read. */
   private void awaitOwnWrites() {
     Writes writes = coordinator.writes();
     if (writes.isIdle()) {

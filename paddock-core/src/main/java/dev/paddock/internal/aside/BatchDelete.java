@@ -17,10 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/**
- * Deletes several keys. The engine tracks each key as a separate write, but the commands are sent
- * in batches.
- */
+/** Deletes several keys in batches. The engine still tracks each key as a separate write. */
 final class BatchDelete<V> {
   private static final int BATCH = 250;
 

@@ -12,10 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes and deletes one of the application's keys, and revokes its leases. Only the calling thread
- * uses it.
- */
+/** Writes and deletes one of the application's keys, and revokes its leases. Not thread-safe. */
 public interface KeyWriter<V> {
   void write(V value, @Nullable Duration timeToLive);
 

@@ -8,9 +8,7 @@ import dev.paddock.spi.HintSubscription;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/**
- * A subscription that never delivers a notification, for a store that is closed or not connected.
- */
+/** The no-op subscription of a store that is closed or not connected. */
 public enum NoHints implements HintSubscription {
   INSTANCE;
 

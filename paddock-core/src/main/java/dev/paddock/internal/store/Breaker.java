@@ -42,10 +42,7 @@ final class Breaker {
 
   private static final long CLIENT_PROBE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /**
-   * Identifies a shard as seen by the application's client, which has a circuit separate from that
-   * of Paddock's connection.
-   */
+  /** Identifies a shard's circuit for the application's client, as opposed to Paddock's. */
   record ClientShard(int number) {}
 
   private final Environment env;

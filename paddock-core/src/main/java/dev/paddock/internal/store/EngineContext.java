@@ -22,10 +22,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * The state that all layers of one Paddock share: environment, store access, events and the closed
- * flag.
- */
+/** The state that all layers of one Paddock share, such as its environment, store and listeners. */
 public final class EngineContext {
   private static final int MAX_PENDING_CALLS = 250_000;
 

@@ -178,10 +178,7 @@ public final class Gateway {
     stage.whenComplete(command);
   }
 
-  /**
-   * Reads keys in one round trip; pass each key's stage to {@link #askInBatch} to apply the
-   * timeout.
-   */
+  /** Reads keys in one round trip. The returned stages have no timeout yet. */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
         guards.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
@@ -326,10 +323,7 @@ public final class Gateway {
           true);
     }
 
-    /**
-     * Returns the callback and clears the references, because this object may stay in the deadline
-     * queue.
-     */
+    /** Returns the callback and clears it, because this object may stay in the deadline queue. */
     private @Nullable StoreCallback<T> take() {
       StoreCallback<T> to = answer;
       answer = null;

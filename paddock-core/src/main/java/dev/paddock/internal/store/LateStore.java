@@ -241,10 +241,7 @@ public final class LateStore implements FillStore {
     return store == null ? env.wallMillis() : store.nowMillis(key);
   }
 
-  /**
-   * Returns 0 until the store is open, so that every tag invalidation applies to the values loaded
-   * before then.
-   */
+  /** Returns 0 until the store is open, so that values loaded by then miss no tag invalidation. */
   @Override
   public long earliestMillis(StoreKey key) {
     FillStore store = opened();

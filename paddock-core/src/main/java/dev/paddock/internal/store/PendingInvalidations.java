@@ -86,9 +86,7 @@ public final class PendingInvalidations {
     replay(targets, then);
   }
 
-  /**
-   * Checks two shards, because a tag invalidation writes both the tag's marker and the cache's log.
-   */
+  /** Checks the shards of the tag's marker and the cache's log, since both must be written. */
   private boolean isUnreachable(Target tag) {
     return gateway.isOpen(tag.key) || gateway.isOpen(BarrierRequest.keyOf(space, null));
   }
@@ -130,10 +128,7 @@ public final class PendingInvalidations {
         write && cause instanceof StoreException failed && failed.mayHaveHappened());
   }
 
-  /**
-   * Marks a command that was not sent because a replay failed. That failure has already been
-   * reported.
-   */
+  /** Wraps the failure of a replay that blocked a command, so that it is not reported twice. */
   static final class ReplayFailure extends Exception {
     private static final long serialVersionUID = 1;
 

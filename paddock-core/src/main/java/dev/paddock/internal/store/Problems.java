@@ -54,7 +54,6 @@ public final class Problems {
     this.env = env;
   }
 
-  /** Sets the wording of a new cache. */
   public void register(String cache, Wording wording) {
     wordings.put(cache, wording);
   }
@@ -96,9 +95,7 @@ public final class Problems {
     return active.containsKey(new Id(cache, kind));
   }
 
-  /**
-   * Returns the problems that have not expired. Expiry is silent: only a success logs a recovery.
-   */
+  /** Returns the problems that have not expired. An expiry does not log a recovery. */
   public List<CacheProblem> current() {
     List<CacheProblem> all = new ArrayList<>();
     active.forEach(

@@ -36,8 +36,6 @@ public interface CacheAsideFactory {
   /**
    * Returns a cache-aside that uses the template's serializers and connection factory.
    *
-   * @param <K> the type of the keys
-   * @param <V> the type of the values
    * @param name labels its meters and selects its {@code paddock.caches.<name>} properties. It is
    *     not part of any key, and several instances may share it
    * @throws IllegalArgumentException if the name is empty or has control characters

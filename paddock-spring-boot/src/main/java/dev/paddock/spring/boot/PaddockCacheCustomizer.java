@@ -31,11 +31,6 @@ import dev.paddock.CacheBuilder;
  */
 @FunctionalInterface
 public interface PaddockCacheCustomizer {
-  /**
-   * Customizes one cache.
-   *
-   * @param name the name of the cache
-   * @param builder the builder, with the {@code paddock.*} properties already applied
-   */
+  /** Customizes a cache's builder, to which the {@code paddock.*} properties have been applied. */
   void customize(String name, CacheBuilder<Object, Object> builder);
 }

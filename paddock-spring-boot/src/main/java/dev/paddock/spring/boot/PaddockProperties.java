@@ -241,9 +241,7 @@ public final class PaddockProperties {
   public enum Json {
     /** Jackson 3 on Spring Boot 4, Jackson 2 on Spring Boot 3; the other one if that is missing. */
     AUTO,
-    /** Jackson 3. */
     JACKSON3,
-    /** Jackson 2. */
     JACKSON2
   }
 

@@ -11,10 +11,7 @@ public final class Artifacts {
 
   private Artifacts() {}
 
-  /**
-   * Returns whether {@code paddock-spring-boot-adopt} is the only reason that this module is
-   * present.
-   */
+  /** Returns whether only {@code paddock-spring-boot-adopt} has pulled in this module. */
   public static boolean adoptsOnly(ClassLoader loader) {
     return loader.getResource(ADOPT) != null && loader.getResource(MANAGER) == null;
   }

@@ -27,9 +27,7 @@ public final class Beans {
         .toList();
   }
 
-  /**
-   * Memoizes a lookup. It takes no lock, so several threads may run the first lookup concurrently.
-   */
+  /** Memoizes a lookup without locking, so the lookup may run more than once. */
   public static <T> Supplier<T> remembered(Supplier<T> lookup) {
     AtomicReference<@Nullable T> known = new AtomicReference<>();
     return () -> {

@@ -27,9 +27,7 @@ public final class Capabilities {
   /** Spring caches the results of futures and publishers. Since Spring Boot 3.2. */
   public static final boolean ASYNC_RESULTS = has(Cache.class, "retrieve");
 
-  /**
-   * The interceptor has methods for {@code sync} and asynchronous lookups. Since Spring Boot 3.4.
-   */
+  /** The interceptor has hooks for {@code sync} and async lookups. Since Spring Boot 3.4. */
   public static final boolean LOOKUP_HOOKS = has(CacheAspectSupport.class, "doRetrieve");
 
   /** {@code Cache.get(key, Callable)} reaches the writer as one call. Since Spring Boot 3.4. */
@@ -61,9 +59,7 @@ public final class Capabilities {
 
   private Capabilities() {}
 
-  /**
-   * Returns true from Spring Boot 3.5, the oldest version on which Paddock's own manager is tested.
-   */
+  /** Returns false before Spring Boot 3.5, where Paddock's own manager is untested. */
   public static boolean supportsOwnManager() {
     return !String.valueOf(SpringBootVersion.getVersion()).matches("(2|3\\.[0-4])\\..*");
   }
@@ -76,10 +72,7 @@ public final class Capabilities {
         .map(name -> "this version of Spring has no " + type.getSimpleName() + "." + name);
   }
 
-  /**
-   * Describes a writer method that Paddock does not know, if any. Such a method could change a key
-   * without revoking its leases.
-   */
+  /** Describes any writer method that is unknown to Paddock, and so would revoke no leases. */
   static Optional<String> unknownCommand(Class<?> writer) {
     Set<String> known =
         Set.of(

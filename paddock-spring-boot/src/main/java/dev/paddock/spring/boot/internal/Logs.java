@@ -9,9 +9,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Names loggers after the public package, so that moving a class does not break logging settings.
- */
+/** Names loggers after the public package, so that their names stay the same if a class moves. */
 public final class Logs {
   public static final String PREFIX = "dev.paddock.spring.boot.";
 

@@ -24,10 +24,7 @@ public enum ResultKind {
   PUBLISHER,
   SUSPENDING,
 
-  /**
-   * A result that Spring's lookups and puts treat inconsistently. Paddock leaves such methods
-   * alone.
-   */
+  /** A result that Spring reads and stores inconsistently, so Paddock does not protect it. */
   UNSUPPORTED;
 
   private static final Map<Method, ResultKind> KNOWN = new ConcurrentReferenceHashMap<>();

@@ -220,9 +220,7 @@ public final class SpringInternals {
         "methods with several parameters need an explicit cache key");
   }
 
-  /**
-   * Registers a listener for each new EntityManager, if the bean is one of Spring's JPA factories.
-   */
+  /** Registers a listener for each new EntityManager, if the bean is a Spring JPA factory. */
   @SuppressWarnings("unchecked") // The factory only ever passes an EntityManager.
   public static void onEntityManager(Object bean, Consumer<Object> listener) {
     for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {

@@ -47,10 +47,7 @@ public final class Workers {
         || Thread.currentThread().getClass().getName().startsWith("io.netty.");
   }
 
-  /**
-   * Waits up to the limit for a task, and ignores its outcome. Returns immediately on an event
-   * loop.
-   */
+  /** Waits for a task and ignores its outcome. Returns immediately on an event loop. */
   public static void awaitQuietly(CompletableFuture<?> task, Duration limit) {
     if (!task.isDone() && !onEventLoop()) {
       task.handle((value, failure) -> true)

@@ -47,9 +47,7 @@ public final class ClientTimeout {
     return environment.containsProperty(property) ? "" : wait + property + "=2s, for example.";
   }
 
-  /**
-   * Returns whether Spring Boot created the factory. Its timeout property has no effect otherwise.
-   */
+  /** Returns whether Spring Boot created the factory, so that its timeout property applies. */
   private static boolean isMadeByBoot(Object factory, ConfigurableListableBeanFactory beans) {
     Object bean = beans.containsSingleton(BOOT_BEAN) ? beans.getSingleton(BOOT_BEAN) : null;
     return bean != null

@@ -81,10 +81,7 @@ public final class FactoryStores {
                         new FactoryTransport(target, environment), environment, options));
   }
 
-  /**
-   * Returns the store for locks. They are renewed on any thread, so they cannot use per-thread
-   * routing either.
-   */
+  /** Returns the store for locks. Any thread renews them, so per-thread routing cannot apply. */
   public static LeaseStoreFactory forLocks(
       @Nullable RedisConnectionFactory factory, Interception interception) {
     RedisConnectionFactory target = target(factory, interception, false);
@@ -129,10 +126,7 @@ public final class FactoryStores {
             : !insideMulti || JEDIS_3);
   }
 
-  /**
-   * Returns false for a Jedis pool so small that a subscription would starve it. Waiters poll
-   * instead.
-   */
+  /** Returns false if a subscription would starve a small Jedis pool. Waiters then poll. */
   static boolean canSpareConnection(RedisConnectionFactory factory) {
     if (!isA(JEDIS, factory)) {
       return true;
@@ -201,10 +195,7 @@ public final class FactoryStores {
     return () -> "";
   }
 
-  /**
-   * Returns false only for a Lettuce or Jedis factory without a cluster. Other factories do not
-   * reveal their topology.
-   */
+  /** Returns true if the factory uses a cluster, or does not reveal its topology. */
   public static boolean mayBeCluster(RedisConnectionFactory factory) {
     Object target = SpringInternals.unproxied(factory);
     if (isLettuce(factory)) {

@@ -40,10 +40,7 @@ import reactor.core.publisher.Mono;
 
 /** Sends the engine's Redis commands through a {@link FactoryRoute}. */
 public final class FactoryTransport implements RedisTransport, KeyScanner {
-  /**
-   * Reads the time in a script, because twemproxy closes the application's connection on a plain
-   * TIME.
-   */
+  /** Reads the time in a script, because twemproxy closes the connection on a plain TIME. */
   private static final byte[] TIME =
       "local t = redis.call('TIME') return t[1] .. string.sub('00000' .. t[2], -6)".getBytes(UTF_8);
 
@@ -165,10 +162,7 @@ public final class FactoryTransport implements RedisTransport, KeyScanner {
         });
   }
 
-  /**
-   * Reads the clock of any shard, because this transport treats all of the factory's servers as one
-   * node.
-   */
+  /** Reads the clock of any shard, because this transport treats all servers as one node. */
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     return anyShard.ask(probe -> probeKeysDenied ? plainTime() : scriptTime(probe));

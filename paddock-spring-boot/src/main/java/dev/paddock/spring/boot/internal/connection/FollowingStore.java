@@ -97,10 +97,7 @@ final class FollowingStore {
     return requireNonNull(lent.get());
   }
 
-  /**
-   * Opens the store on the factory's connections, unless an attempt is in progress or has
-   * succeeded.
-   */
+  /** Opens the store on the factory's connections, unless it is already open or opening. */
   private CompletableFuture<FillStore> open() {
     CompletableFuture<FillStore> last = attempt();
     if (last.isCompletedExceptionally()) {

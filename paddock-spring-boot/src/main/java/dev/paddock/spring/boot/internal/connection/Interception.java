@@ -74,10 +74,7 @@ public final class Interception {
     this.trusted = Set.copyOf(trusted);
   }
 
-  /**
-   * Returns whether Paddock's own manager must stop caching, because its factory is intercepted or
-   * has been repointed.
-   */
+  /** Returns whether an intercepted or repointed factory has disabled Paddock's own manager. */
   public boolean switchesOwnCachesOff() {
     return ownCachesOff.getAsBoolean();
   }
@@ -91,10 +88,7 @@ public final class Interception {
     return unwrap(factory, this::isFixed);
   }
 
-  /**
-   * Removes proxies that have no untrusted advice. Their target may change, so use the result only
-   * for the current call.
-   */
+  /** Removes proxies without untrusted advice. The result is valid only for the current call. */
   public <K, V> RedisTemplate<K, V> unwrap(RedisTemplate<K, V> template) {
     return unwrap(
         template,

@@ -37,10 +37,7 @@ final class ReplyDeadlines {
         (clientTimeout.isZero() ? Duration.ofMinutes(1) : clientTimeout.plusSeconds(1)).toNanos();
   }
 
-  /**
-   * Adds a deadline to a reply. An overdue command is cancelled, and the result fails with a {@link
-   * QueryTimeoutException}.
-   */
+  /** Cancels a command if it becomes overdue, and fails it with {@link QueryTimeoutException}. */
   <T extends @Nullable Object> CompletableFuture<T> of(CompletableFuture<T> reply, boolean sweep) {
     CompletableFuture<T> result = new CompletableFuture<>();
     unanswered.put(reply, System.nanoTime() + silenceNanos + (sweep ? SWEEP_NANOS : 0));

@@ -33,9 +33,7 @@ final class SpareConnection implements RedisConnectionFactory {
     this.factory = (LettuceConnectionFactory) lettuceFactory;
   }
 
-  /**
-   * Returns whether a new connection from the factory's client is sure to reach the only primary.
-   */
+  /** Returns whether a new connection from the factory's client is sure to reach the primary. */
   static boolean reachesPrimary(Object lettuceFactory) {
     LettuceConnectionFactory factory = (LettuceConnectionFactory) lettuceFactory;
     return !factory.isClusterAware()
@@ -66,10 +64,7 @@ final class SpareConnection implements RedisConnectionFactory {
     return new LettuceConnection(open, factory.getTimeout(), client);
   }
 
-  /**
-   * Closes the connection without waiting. A connection that is still being opened is closed
-   * afterwards.
-   */
+  /** Closes the connection in the background, even if it is still being opened. */
   void close() {
     closed = true;
     StatefulRedisConnection<byte[], byte[]> open = shared;

@@ -23,10 +23,7 @@ public final class SpareRoute implements AutoCloseable {
     this.route = FactoryRoute.following(connection, false);
   }
 
-  /**
-   * Returns a route that connects with its first command, or null if the factory does not support
-   * one.
-   */
+  /** Returns a route that connects lazily, or null if the factory does not support one. */
   public static @Nullable SpareRoute of(RedisConnectionFactory factory) {
     return exists(factory)
         ? new SpareRoute(new SpareConnection(SpringInternals.unproxied(factory)))

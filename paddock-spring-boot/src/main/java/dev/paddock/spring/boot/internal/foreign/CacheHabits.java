@@ -16,10 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 
-/**
- * Tracks the observed behavior of a {@link ForeignCache}: whether it is really shared, stores
- * values late, or is failing.
- */
+/** Tracks whether a {@link ForeignCache} is really shared, stores values late, or is failing. */
 final class CacheHabits {
   private static final Log log = Logs.of(ForeignCaches.class);
 
@@ -54,10 +51,7 @@ final class CacheHabits {
     return name;
   }
 
-  /**
-   * Returns the signal that announces a finished load: this process's ID, a load number and the
-   * current time.
-   */
+  /** Returns the signal of a finished load: a process ID, a load number and the current time. */
   byte[] newSignal() {
     return ByteBuffer.allocate(SIGNAL_BYTES)
         .putLong(process)

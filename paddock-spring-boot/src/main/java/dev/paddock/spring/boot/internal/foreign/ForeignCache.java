@@ -97,23 +97,16 @@ public final class ForeignCache implements CommitRevocations.Target {
     return habits().isFailing() || (!shared.revoker().isReachable() && limited() == null);
   }
 
-  /** See {@link OpenLoad#goesThrough}. */
   public boolean goesThrough() {
     return OpenLoad.goesThrough(adopted.engine());
   }
 
-  /**
-   * Returns whether this is the local level of a two-level cache, whose changes must not stop
-   * loads.
-   */
+  /** Returns whether this is the L1 of a two-level cache, whose changes must not stop loads. */
   boolean isLocalLevel() {
     return shared.annotated().isLocalLevel(adopted.engine().name(), cache);
   }
 
-  /**
-   * Returns whether {@code get(key, Callable)} is known to do no more for a hit than {@code
-   * get(key)}.
-   */
+  /** Returns whether a hit of {@code get(key, Callable)} is known to have no side effects. */
   public boolean hasPlainHits() {
     return ForeignCaches.isRedisson(cache.getClass());
   }
@@ -246,10 +239,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     }
   }
 
-  /**
-   * Compares by cache, so that a transaction revokes each key once, however often it has changed
-   * it.
-   */
+  /** Compares by cache, so that a transaction revokes each key's leases only once. */
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ForeignCache same && adopted.engine().equals(same.adopted.engine());

@@ -49,10 +49,7 @@ public final class ForeignProxies {
     this.properties = properties;
   }
 
-  /**
-   * Wraps a manager so that writes to its caches revoke leases. Returns it unchanged if it cannot
-   * have foreign caches.
-   */
+  /** Proxies a manager that may have foreign caches, so that their writes revoke leases. */
   public CacheManager around(CacheManager manager) {
     boolean known =
         manager instanceof RedisCacheManager

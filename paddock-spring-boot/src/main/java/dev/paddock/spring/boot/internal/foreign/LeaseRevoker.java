@@ -80,10 +80,7 @@ final class LeaseRevoker extends KeyDeleter {
     return false;
   }
 
-  /**
-   * Revokes only the leases of signal keys, because Paddock never stores a foreign cache's values
-   * itself.
-   */
+  /** Revokes only signal leases, because Paddock never stores a foreign cache's values itself. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     return isReachable()

@@ -11,7 +11,15 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.ClassUtils;
 
-/** Records one call's load and waits as spans. This class itself records nothing. */
+/**
+ * Records one call's load and waits as spans. This class itself records nothing.
+ *
+ * <p>Inside the method, {@code Tracer.currentSpan()} is the load span, but the current observation
+ * is still the caller's. The span of a future or publisher ends with its result. A publisher takes
+ * its parent from the subscriber's context and leaves that context unchanged, so its asynchronous
+ * requests appear beside the load span. Work on the method's own executor needs Spring's usual
+ * context propagation.
+ */
 public class CallTrace {
   public static final CallTrace NONE = new CallTrace();
 

@@ -26,10 +26,7 @@ import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
-/**
- * Records the value types and the cacheable methods of each cache, as Spring creates the annotated
- * beans. Thread-safe.
- */
+/** Records the value types and the cacheable methods of each cache. Thread-safe. */
 public final class CacheMethods {
   private final Map<String, ValueTypes> types = new ConcurrentHashMap<>();
   private final Map<String, Set<String>> fillers = new ConcurrentHashMap<>();
@@ -48,9 +45,7 @@ public final class CacheMethods {
     types.values().forEach(ValueTypes::check);
   }
 
-  /**
-   * Returns whether a method, such as {@code com.example.Posts.find}, is cacheable in this cache.
-   */
+  /** Returns whether the method with this qualified name is cacheable in this cache. */
   boolean fills(String cache, String method) {
     return fillers.getOrDefault(cache, Set.of()).contains(method);
   }
@@ -127,10 +122,7 @@ public final class CacheMethods {
         : declared;
   }
 
-  /**
-   * Returns the result type of a suspend function, from its last parameter, a {@code Continuation<?
-   * super T>}.
-   */
+  /** Returns a suspend function's result type, from its {@code Continuation} parameter. */
   private static Type suspended(Method method) {
     Type[] parameters = method.getGenericParameterTypes();
     Type result = argument(parameters[parameters.length - 1], Object.class);

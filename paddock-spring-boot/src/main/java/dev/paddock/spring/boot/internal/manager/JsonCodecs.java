@@ -13,10 +13,7 @@ import org.springframework.util.ClassUtils;
 
 /** Chooses between Jackson 2 and Jackson 3. */
 public final class JsonCodecs {
-  /**
-   * The classes that show that Jackson 3 is available. A native image needs reflection hints to
-   * find them.
-   */
+  /** The classes by which Jackson 3 is detected. A native image needs hints for them. */
   public static final List<String> CLASSES_3 =
       List.of("dev.paddock.jackson.JacksonCodec", "tools.jackson.databind.json.JsonMapper");
 

@@ -29,10 +29,7 @@ record KeyRevocation(Cache<Object, Object> cache, Object key) implements CommitR
     }
   }
 
-  /**
-   * Schedules the revocation for when the evicting method ends. The range is ignored, because this
-   * target has only one key.
-   */
+  /** Schedules the revocation of this key for when the evicting method ends. */
   void schedule() {
     CommitRevocations.add(this, KeyRange.ALL);
   }

@@ -139,10 +139,7 @@ public final class NativeEntry implements ProtectedEntry {
                 : read);
   }
 
-  /**
-   * Returns a store that ignores Spring's put, because the engine stores the loader's result
-   * itself.
-   */
+  /** Ignores Spring's put, because the engine stores the loader's result itself. */
   @Override
   public Store open(OpenLoad load) {
     return new Store() {

@@ -31,9 +31,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
     this.warnings = new CacheWarnings(settings.cache());
   }
 
-  /**
-   * Captures the calling thread's prefix, so that the key can be used later or on another thread.
-   */
+  /** Binds a key to the calling thread's prefix, for use later or on another thread. */
   Object bind(Object key) {
     return settings.computesPrefix() ? new Bound(settings.computedPrefix(), key) : key;
   }
@@ -47,9 +45,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
     return key instanceof Bound bound ? tag(bound.prefix) : currentTag();
   }
 
-  /**
-   * Hashes a prefix, because it may be too long for a tag. A collision only clears extra values.
-   */
+  /** Hashes a prefix, which may be too long for a tag. A collision only clears extra values. */
   private static @Nullable String tag(@Nullable String prefix) {
     return prefix == null ? null : "prefix:" + DigestUtils.md5DigestAsHex(prefix.getBytes(UTF_8));
   }

@@ -97,9 +97,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     return binder.bind(PREFIX + name, type).orElseGet(() -> otherwise);
   }
 
-  /**
-   * Returns whether the prefix comes from the application's own function, so may differ by call.
-   */
+  /** Returns whether the application computes the prefix, which may then differ between calls. */
   boolean computesPrefix() {
     return configuration.usePrefix()
         && !configuration
@@ -118,10 +116,7 @@ record RedisCacheSettings(String cache, RedisCacheConfiguration configuration) {
     return prefix.substring(0, prefix.length() - "::".length());
   }
 
-  /**
-   * Returns the calling thread's prefix, or null if it is constant or consists only of the cache
-   * name.
-   */
+  /** Returns the calling thread's prefix, or null if it is constant or just the cache name. */
   @Nullable String computedPrefix() {
     if (!computesPrefix()) {
       return null;

@@ -240,10 +240,7 @@ public final class SpringCache implements Cache, NativeCaching {
     return load.resultOf(answer, this::isolated);
   }
 
-  /**
-   * Copies a value if other callers may hold the same object, as with a shared load or a near
-   * cache.
-   */
+  /** Copies a value that other callers may hold too, through a shared load or a near cache. */
   private @Nullable Object isolated(@Nullable Object value) {
     return value != null && (cache.configuration().nearMaximum() > 0 || types.isSnapshot(value))
         ? types.copy(value)
@@ -272,10 +269,7 @@ public final class SpringCache implements Cache, NativeCaching {
     return cause == null ? e : Completions.unwrap(cause);
   }
 
-  /**
-   * Returns the fresh value, or null. A stale value counts as a miss, because there is no loader
-   * here to refresh it.
-   */
+  /** Reads a key. A stale value counts as a miss, because there is no loader to refresh it. */
   private @Nullable ValueWrapper look(Object key) {
     OutboxDeliveries.await();
     try {
@@ -380,10 +374,7 @@ public final class SpringCache implements Cache, NativeCaching {
     return result;
   }
 
-  /**
-   * Forwards the source's outcome. Unlike a dependent stage, it unwraps failures and propagates
-   * cancellation to the source.
-   */
+  /** Forwards the source's outcome with failures unwrapped, and propagates cancellation back. */
   private static void relay(
       CompletableFuture<?> source,
       CompletableFuture<Object> result,
@@ -521,10 +512,7 @@ public final class SpringCache implements Cache, NativeCaching {
     var unused = cache.invalidateAsync(bound);
   }
 
-  /**
-   * Acts immediately even in a transaction, as Spring's caches do, because the caller needs the
-   * result.
-   */
+  /** Acts immediately even in a transaction, because the caller needs the result. */
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
     if (value != null) {
@@ -585,10 +573,7 @@ public final class SpringCache implements Cache, NativeCaching {
             });
   }
 
-  /**
-   * Evicts immediately, and again after the commit, because other callers may load the old value
-   * until then.
-   */
+  /** Evicts now and again after the commit, since others may load the old value in between. */
   @Override
   public boolean evictIfPresent(Object key) {
     if (onlyRecords(key)) {
@@ -658,10 +643,7 @@ public final class SpringCache implements Cache, NativeCaching {
     return false;
   }
 
-  /**
-   * Adds a key's eviction, or a clear, to the outbox. Returns true if the call should only record
-   * it, and not evict yet.
-   */
+  /** Adds an eviction or clear to the outbox. Returns true if the caller must not evict yet. */
   private boolean onlyRecords(@Nullable Object key) {
     outbox()
         .recordEviction(
@@ -694,10 +676,7 @@ public final class SpringCache implements Cache, NativeCaching {
     return policy.transactionAware && isChanged(key);
   }
 
-  /**
-   * Returns the formatted key for comparisons, because unequal keys such as 1 and 1L may name the
-   * same entry.
-   */
+  /** Returns the formatted key, because unequal keys such as 1 and 1L may name the same entry. */
   private Object identity(Object bound) {
     return ByteBuffer.wrap(cache.configuration().keyFormat().format(bound));
   }

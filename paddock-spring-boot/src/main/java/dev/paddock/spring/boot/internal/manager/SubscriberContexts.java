@@ -35,10 +35,7 @@ public final class SubscriberContexts implements MethodInterceptor {
     this.caching = caching;
   }
 
-  /**
-   * Returns a future that completes when the current call's publisher is subscribed to, so that its
-   * load may begin.
-   */
+  /** Returns a future that completes when the current call's publisher gets a subscriber. */
   static CompletableFuture<?> subscribed() {
     CompletableFuture<?> subscribed = SUBSCRIBED.get();
     return subscribed == null ? CompletableFuture.completedFuture(true) : subscribed;

@@ -35,10 +35,7 @@ final class TypeNames {
     return type.getTypeName();
   }
 
-  /**
-   * Returns false for {@code Object} and type variables, with which stored data could choose any
-   * class.
-   */
+  /** Returns false for {@code Object} and type variables, which would admit any stored class. */
   static boolean isClosed(Type type) {
     if (type instanceof TypeVariable<?>) {
       return false;

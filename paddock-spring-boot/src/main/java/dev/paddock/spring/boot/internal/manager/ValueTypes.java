@@ -157,10 +157,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /**
-   * Returns whether this instance came from {@link #snapshot}, and so may be shared with other
-   * callers.
-   */
+  /** Returns whether this instance came from {@link #snapshot}, and so may be shared. */
   boolean isSnapshot(Object value) {
     return snapshots.contains(value);
   }
@@ -174,10 +171,7 @@ public final class ValueTypes implements Codec<Object> {
     }
   }
 
-  /**
-   * Encodes a value. One that can't be stored gets an empty payload, which every reader treats as a
-   * miss.
-   */
+  /** Returns an empty payload, which readers treat as a miss, if the value can't be stored. */
   @Override
   public byte[] encode(Object value) {
     try {

@@ -23,10 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Records the writes of adopted caches in the outbox. If a commit has outdated the value of a put,
- * it evicts the key instead.
- */
+/** Records the writes of adopted caches in the outbox, and turns outdated puts into evictions. */
 record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDecorator {
   AdoptedOutbox(OutboxRecorder recorder) {
     this(recorder, new HeldPuts());

@@ -52,10 +52,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   private static final int DIGEST_BYTES = 32;
   private static final int READ_BATCH = 250;
 
-  /**
-   * Records an eviction. If a value is given, the delivery skips the eviction while the key holds
-   * that value.
-   */
+  /** Records an eviction. If a value is given, the key is kept as long as it holds that value. */
   static void insert(
       OutboxTransaction rows, AdoptedCache cache, KeyRange range, byte @Nullable [] value)
       throws SQLException {
@@ -147,10 +144,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     deleter.deleteAll(range.bytes(), sweep).toCompletableFuture().join();
   }
 
-  /**
-   * Waits for the puts in progress, and returns the kept keys that still hold their expected
-   * values.
-   */
+  /** Waits for pending puts, and returns the kept keys that still hold their expected values. */
   private Set<KeyRange> intact(AdoptedWrites writes, FactoryRoute route) {
     Set<KeyRange> intact = new HashSet<>();
     for (Iterator<KeyRange> keys = kept.keySet().iterator(); keys.hasNext(); ) {

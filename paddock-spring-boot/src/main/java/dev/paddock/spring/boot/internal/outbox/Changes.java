@@ -66,10 +66,7 @@ final class Changes {
     Workers.awaitQuietly(touch(), START_WAIT);
   }
 
-  /**
-   * Keeps the log from expiring, because every value that is older than a new log would count as
-   * late.
-   */
+  /** Keeps the log from expiring, because a new log would treat all earlier values as late. */
   CompletableFuture<?> touch() {
     return log.isUnchanged(List.of(ofCache("")), 0, ChangeLog.NOBODY, null);
   }

@@ -85,10 +85,7 @@ record Database(
     }
   }
 
-  /**
-   * Returns whether the unqualified table name resolves. PostgreSQL looks in every schema of the
-   * search path.
-   */
+  /** Returns whether the unqualified table name resolves, as through PostgreSQL's search path. */
   private static boolean resolves(Connection connection, String table) {
     try (PreparedStatement query =
         connection.prepareStatement("SELECT 1 FROM " + table + " WHERE 1 = 0")) {
@@ -102,10 +99,7 @@ record Database(
     return String.valueOf(connection.getMetaData().getURL());
   }
 
-  /**
-   * Returns the user name, without the client address that MySQL appends. Costs a round trip on
-   * MySQL.
-   */
+  /** Returns the user name without MySQL's {@code @host} suffix. Costs a round trip on MySQL. */
   static String userOf(Connection connection) throws SQLException {
     return String.valueOf(connection.getMetaData().getUserName()).replaceFirst("@[^@]*$", "");
   }

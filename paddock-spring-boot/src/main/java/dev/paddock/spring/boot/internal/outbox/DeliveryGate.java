@@ -11,10 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/**
- * Stops deliveries before Spring stops the connection factories. Undelivered rows stay in the
- * table.
- */
+/** Stops deliveries before the connection factories stop. Undelivered rows stay in the table. */
 final class DeliveryGate {
   private static final Duration STOP_WAIT = Duration.ofSeconds(1);
 

@@ -127,9 +127,7 @@ final class OutboxCall {
     return CURRENT.get() != null;
   }
 
-  /**
-   * Returns whether this thread is inside a method that evicts or puts, and so changes cached data.
-   */
+  /** Returns whether this thread is inside a method that evicts or puts. */
   static boolean isChanging() {
     OutboxCall frame = CURRENT.get();
     while (frame != null && !frame.changes()) {
@@ -167,10 +165,7 @@ final class OutboxCall {
         && evict.isBeforeInvocation();
   }
 
-  /**
-   * Delivers postponed clears before a refilling method's first put, so that they cannot remove its
-   * values later.
-   */
+  /** Delivers postponed clears before a method's first put, so that they cannot remove it. */
   static void beforePut(AdoptedCache cache) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       Refill refill = frame.refill();
@@ -180,10 +175,7 @@ final class OutboxCall {
     }
   }
 
-  /**
-   * Returns the call whose result this thread is putting. An asynchronous call is no longer on the
-   * stack by then.
-   */
+  /** Returns the call whose result this thread is putting, even if that call has returned. */
   static @Nullable OutboxCall putting() {
     OutboxCall updating = UPDATING.get();
     return updating != null ? updating : CURRENT.get();
@@ -227,10 +219,7 @@ final class OutboxCall {
     return ResultKind.of(call.method()) == ResultKind.BLOCKING;
   }
 
-  /**
-   * Captures the method's result before the commit. This advice runs inside the transaction
-   * interceptor.
-   */
+  /** Runs inside the transaction interceptor, to capture the result before the commit. */
   static @Nullable Object captureResult(MethodInvocation invocation) throws Throwable {
     OutboxCall frame = CURRENT.get();
     if (frame == null || frame.entered || !frame.call.isCallOf(invocation)) {

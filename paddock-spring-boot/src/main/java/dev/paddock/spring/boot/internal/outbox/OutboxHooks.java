@@ -89,10 +89,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
   private enum Listener implements TransactionExecutionListener {
     INSTANCE;
 
-    /**
-     * Registers the {@link OutboxRows} synchronization early, so that it runs first after the
-     * commit.
-     */
+    /** Registers {@link OutboxRows} early, so that it is the first callback after the commit. */
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
       if (failure != null || !transaction.isNewTransaction()) {

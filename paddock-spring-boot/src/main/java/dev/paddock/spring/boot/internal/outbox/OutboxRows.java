@@ -41,16 +41,10 @@ final class OutboxRows extends OncePerTransaction {
   final TransactionStart start = new TransactionStart();
   final OwnPuts puts = new OwnPuts();
 
-  /**
-   * True while recording a {@code beforeInvocation} eviction, which Spring ran before the
-   * transaction's puts.
-   */
+  /** True while recording a {@code beforeInvocation} eviction, which preceded any puts. */
   boolean recordsEarlierEviction;
 
-  /**
-   * Set while recording a {@code beforeInvocation} clear again, for a further commit inside its
-   * method.
-   */
+  /** Set while recording a {@code beforeInvocation} clear again for a later commit. */
   @Nullable Refill repeatsClearOf;
 
   private final Map<Destination, OutboxTransaction> transactions = new LinkedHashMap<>();
@@ -88,10 +82,7 @@ final class OutboxRows extends OncePerTransaction {
 
   private OutboxRows() {}
 
-  /**
-   * Returns the rows of this thread's transaction, or null if there is none, it is read-only or it
-   * has committed.
-   */
+  /** Returns the rows of this thread's uncommitted read-write transaction, or null. */
   static @Nullable OutboxRows current() {
     OutboxRows rows = active();
     return rows == null ? null : rows.ifWritable();
@@ -153,10 +144,7 @@ final class OutboxRows extends OncePerTransaction {
     return owner == null ? current() : owner.ifWritable();
   }
 
-  /**
-   * Returns whether this thread has committed rows in a new transaction since its current one
-   * began.
-   */
+  /** Returns whether an inner transaction has committed rows since the current one began. */
   static boolean hasInnerCommit() {
     OutboxRows rows = active();
     return rows != null && rows.outdated;
@@ -269,10 +257,7 @@ final class OutboxRows extends OncePerTransaction {
     }
   }
 
-  /**
-   * Waits for this thread's deliveries, unless it may hold a database connection, as in a
-   * transaction or an open session.
-   */
+  /** Waits for this thread's deliveries, unless the thread may hold a database connection. */
   static void awaitDeliveriesIfReleased() {
     if (OutboxDeliveries.anyStarted()
         && TransactionSynchronizationManager.getResourceMap().isEmpty()

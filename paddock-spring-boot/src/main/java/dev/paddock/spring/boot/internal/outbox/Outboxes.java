@@ -149,10 +149,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
         "paddock.outbox.enabled", new IllegalStateException(reason));
   }
 
-  /**
-   * Opens the outboxes. This waits for all singletons, so that migrations and schema scripts have
-   * run.
-   */
+  /** Opens the outboxes, now that migrations and schema scripts have run. */
   @Override
   public void afterSingletonsInstantiated() {
     // The relay must also run for a lazy manager that this process never uses.
@@ -203,10 +200,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
   }
 
-  /**
-   * Closes the outbox of an earlier factory for the same server, when the application replaces that
-   * factory at runtime.
-   */
+  /** Closes the outbox of a connection factory that the application has replaced at runtime. */
   private void takeOver(String name, AdoptedStore store) {
     Group earlier = groups.get(name);
     AdoptedStore old = earlier == null ? null : earlier.store;

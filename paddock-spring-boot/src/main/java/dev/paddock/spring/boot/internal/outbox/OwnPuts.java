@@ -81,10 +81,7 @@ final class OwnPuts {
     return cleared.stream().anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
   }
 
-  /**
-   * Returns a replacement payload that keeps the committing transaction's puts, or null if the row
-   * covers none.
-   */
+  /** Returns a payload that keeps the transaction's own puts, or null if the row covers none. */
   static byte @Nullable [] sparedBy(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
     OutboxRows rows = OutboxRows.delivering();

@@ -32,10 +32,7 @@ final class PlainDelivery {
     this.store = store;
   }
 
-  /**
-   * Returns whether Redis refused the script that reads the generation, which runs before each
-   * delivery.
-   */
+  /** Returns whether Redis refused the generation script, which runs before each delivery. */
   boolean isNeeded() {
     return needed;
   }

@@ -38,10 +38,7 @@ final class Refill {
     return !puts.of(cache).isEmpty();
   }
 
-  /**
-   * Defers a clear to the end of the method if there are values to keep. Returns true in that case,
-   * and no row is needed.
-   */
+  /** Defers a clear to the end of the method and returns true, if there are values to keep. */
   boolean takesOn(AdoptedWrites writes, KeyRange range) {
     boolean keeps = writes.writer().isDirect() && hasPutsIn(writes.cache());
     if (keeps) {

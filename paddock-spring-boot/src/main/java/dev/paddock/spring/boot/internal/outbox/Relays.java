@@ -318,9 +318,7 @@ final class Relays {
     return closed && !replaced;
   }
 
-  /**
-   * Stops these relays in favor of new ones with the same name. Transactions can still insert rows.
-   */
+  /** Stops these relays because new ones replace them. Transactions can still insert rows. */
   void handOver() {
     replaced = true;
     close();

@@ -22,10 +22,7 @@ import org.springframework.util.ReflectionUtils;
 final class Sessions {
   private static final Map<Object, Long> OPENED = Collections.synchronizedMap(new WeakHashMap<>());
 
-  /**
-   * The getters that lead from a thread-bound resource to the JPA provider's session. Empty without
-   * JPA.
-   */
+  /** The getters that unwrap a thread-bound resource to its JPA session. Empty without JPA. */
   private static final List<Method> UNWRAP = unwrap();
 
   private Sessions() {}

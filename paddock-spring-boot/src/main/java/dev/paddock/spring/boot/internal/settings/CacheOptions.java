@@ -258,10 +258,7 @@ public final class CacheOptions {
     }
   }
 
-  /**
-   * Returns a cache's effective settings by property name, with durations as text. Unset and
-   * unlimited options are omitted.
-   */
+  /** Returns a cache's effective settings by property name, omitting unset and unlimited ones. */
   public static Map<String, Object> inForce(CacheConfiguration<?, ?> configuration) {
     Map<String, Object> settings = new TreeMap<>();
     for (Option<?> option : ALL) {
@@ -406,10 +403,7 @@ public final class CacheOptions {
     return key.matches("[A-Za-z0-9][\\w-]*") ? map + "." + key : bracketed(map, key);
   }
 
-  /**
-   * Returns the property or environment variable that changes an option of a cache, or null if
-   * there is no such option.
-   */
+  /** Returns the property or environment variable for an option, or null if there is none. */
   static @Nullable String target(String cache, PaddockProperties properties, String name) {
     Function<CacheSettings, ? extends @Nullable Object> setting =
         switch (name) {

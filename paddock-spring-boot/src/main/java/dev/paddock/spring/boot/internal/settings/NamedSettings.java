@@ -40,7 +40,6 @@ public final class NamedSettings extends LinkedHashMap<String, NamedCacheSetting
     return of(properties).variables;
   }
 
-  /** Returns the variables for one cache. */
   public static List<Variable> variables(String cache, PaddockProperties properties) {
     List<Variable> all = variables(properties);
     if (all.isEmpty()) {

@@ -114,10 +114,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     return ("%s=%s has no unit, so it means %2$s " + advice + ".").formatted(name, text.strip());
   }
 
-  /**
-   * Handles the binding of {@link PaddockProperties}. Spring also calls it for all other properties
-   * beans, which it ignores.
-   */
+  /** Handles the binding of {@link PaddockProperties}, and ignores all other properties beans. */
   private static final class Handler extends AbstractBindHandler {
     private final Environment environment;
     private final Consumer<String> log;
@@ -233,10 +230,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
       }
     }
 
-    /**
-     * Marks a property as bound although it has no value, so that Spring does not report it as
-     * unknown.
-     */
+    /** Keeps Spring from reporting a property that has no value as unknown. */
     private void markBound(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context) {
       super.onSuccess(name, target, context, "");

@@ -12,10 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 
-/**
- * Replaces builder option names in a cache's messages with its property names. This base class
- * serves Paddock's own manager.
- */
+/** Replaces the builder option names in a cache's messages with its Spring property names. */
 public class PropertyWording extends Wording {
   private static final Map<String, String> OF_ENGINE =
       Map.of(

@@ -14,10 +14,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class BoundConnections {
   private BoundConnections() {}
 
-  /**
-   * Returns the holder of the connection that a session or transaction has bound to this thread, or
-   * null.
-   */
+  /** Returns the connection holder of this thread's session or transaction, or null. */
   static @Nullable Object holder(RedisTemplate<?, ?> template) {
     return TransactionSynchronizationManager.getResource(template.getRequiredConnectionFactory());
   }

@@ -43,10 +43,7 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     return cache.writes().fence(keys, deleter(), OpenLoad.grants());
   }
 
-  /**
-   * Revokes the leases that match a pattern, and waits for the scan as long as Redis keeps
-   * responding.
-   */
+  /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
   void fenceMatching(KeyRange pattern) {
     Pending fence = fence(List.of(pattern));
     Duration patience = store.commandTimeout().dividedBy(2);
@@ -55,10 +52,7 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     }
   }
 
-  /**
-   * Revokes leases without waiting. If possible, the commands join the caller's pipeline, ahead of
-   * its write.
-   */
+  /** Revokes leases without waiting, if possible in the caller's pipeline ahead of its write. */
   void fenceInPipeline(List<KeyRange> keys, RedisConnection connection) {
     if (!direct || connection.isQueueing() || !Pipelines.areSupported(store.factory())) {
       fence(keys);
@@ -66,10 +60,7 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
     }
     Deleter pipelined =
         new KeyDeleter(store, store.route()) {
-          /**
-           * Sends one DEL per lease. The replies are never read, so a refused multi-key DEL could
-           * not be retried.
-           */
+          /** Sends one DEL per lease, because a refused multi-key DEL would go unnoticed. */
           @Override
           protected CompletionStage<?> del(byte[]... leases) {
             for (byte[] lease : leases) {

@@ -38,7 +38,6 @@ public final class AllowedClasses {
   private volatile List<String> packages = List.of();
   private volatile ClassLoader loader = AllowedClasses.class.getClassLoader();
 
-  /** Sets the application's class loader and base packages. */
   public void useApplication(ClassLoader classLoader, List<String> basePackages) {
     loader = classLoader;
     packages = basePackages.stream().map(name -> name + ".").toList();

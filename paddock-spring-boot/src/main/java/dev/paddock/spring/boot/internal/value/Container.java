@@ -179,9 +179,7 @@ enum Container {
     return keys.hasCharacteristics(Spliterator.SORTED) ? keys.getComparator() : null;
   }
 
-  /**
-   * Returns what {@link #create} needs: a comparator or its index, an enum constant or a locale.
-   */
+  /** Returns the comparator (or its index), enum constant or locale for {@link #create}. */
   @Nullable Object parameter(Object value) {
     return switch (this) {
       case TREE_SET,
@@ -251,10 +249,7 @@ enum Container {
     return parameter instanceof Integer index ? COMPARATORS.get(index) : (Comparator<?>) parameter;
   }
 
-  /**
-   * Wraps the backing collection in a read-only view if this kind needs one. Items may still be
-   * added to the backing collection.
-   */
+  /** Returns a live read-only view of the backing collection, if this kind is read-only. */
   Object view(Object backing) {
     return switch (this) {
       case SMALL_LIST_OF, LIST_OF, SINGLETON_LIST, READ_ONLY_LIST ->

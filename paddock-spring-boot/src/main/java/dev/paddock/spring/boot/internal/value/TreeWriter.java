@@ -77,7 +77,6 @@ public final class TreeWriter {
         && (parts.indexOf("ref") == 0 || parts.stream().anyMatch(TreeWriter::hasReferences));
   }
 
-  /** Returns the names of all fields in a tree. */
   public static Stream<?> fieldNames(@Nullable Object tree) {
     if (tree instanceof Map<?, ?> fields) {
       return Stream.concat(fields.keySet().stream(), fieldNames(fields.values()));
