@@ -67,6 +67,7 @@ public final class Recorder {
     LoadRecording.write(directory);
     TallyRecording.write(directory);
     ReceiptRecording.write(directory);
+    ClaimRecording.write(directory);
     OutboxRecording.write(directory);
     Files.write(directory.resolve("change-log.lua"), changeLogScript());
   }

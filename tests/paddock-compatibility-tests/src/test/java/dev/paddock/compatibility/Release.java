@@ -29,7 +29,10 @@ enum Release {
   FOURTH("f547101e86d67e2f3b56a30ab92cb448ac121119"),
 
   /** Added receipts and confirming loads. */
-  FIFTH("baf55bba9bda0ce032c5d52dbd407da1b3eb8765");
+  FIFTH("baf55bba9bda0ce032c5d52dbd407da1b3eb8765"),
+
+  /** Added claimed rows and keys. */
+  SIXTH("8c521eba181433a19d737c4b85934147e9077946");
 
   final String commit;
 

@@ -41,7 +41,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "FOURTH, true",
   "FOURTH, false",
   "FIFTH, true",
-  "FIFTH, false"
+  "FIFTH, false",
+  "SIXTH, true",
+  "SIXTH, false"
 })
 final class RollingUpgradeIT {
   private static final Map<Release, ReleasedProcess<Operations>> RELEASED =
