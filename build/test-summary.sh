@@ -28,29 +28,37 @@ show_progress() { # of Maven's output: a line for each module, and every failure
 
 start_summary() { # FOLDER for the collected parts
   summary=$1
-  touch "$summary"/{times,results,tiers}
+  touch "$summary"/{results,causes}
 }
 
 record_skip() { # WHAT REASON
   printf 'skipped\t%s: %s\n' "$1" "$2" >>"$summary/results"
 }
 
-record_tier() { # TAG REASON: lists the suites that have tests in a slower tier
-  local each suites
-  suites=$(for each in $(tested_modules); do
+record_tier() { # TAG: records the suites that have tests in a slower tier
+  local each suite
+  for each in $(tested_modules); do
     grep -rls "@Tag(\"$1\")" "$each/src/test" || true
-  done | sed 's:.*/::; s/\..*//' | sort -u | xargs)
-  [ -z "$suites" ] || {
-    echo "Left to ./paddock test --$1, in whole or in part ($2):"
-    echo "$suites" | fold -s -w 98 | sed 's/^/  /'
-  } >>"$summary/tiers"
+  done | sed 's:.*/::; s/\..*//' | while read -r suite; do
+    record_skip "$suite" "left to ./paddock test --$1, in whole or in part"
+  done
 }
 
-record_run() { # TITLE MAVEN_LOG: reads the test reports below the current folder
+record_failed_step() { # TITLE STEP_LOG: keeps Maven's first errors, or else the last lines
+  printf 'step\t%s\n' "$1" >>"$summary/results"
   {
-    echo "$1 (modules run in parallel):"
-    sed -nE 's/^\[INFO\] (.* \.+ (SUCCESS|FAILURE|SKIPPED).*)/  \1/p' "$2"
-  } >>"$summary/times"
+    echo "From the output of the step \"$1\":"
+    { grep -m 4 '^\[ERROR\]' "$2" || tail -n 10 "$2"; } | sed 's/^/  /'
+  } >>"$summary/causes"
+}
+
+all_steps_passed() {
+  [ "$(count_results step)" = 0 ]
+}
+
+record_run() { # MAVEN_LOG: reads the test reports below the current folder, and fails if a test did
+  local before
+  before=$(count_results failed)
   find . -path '*/target/*-reports/TEST-*.xml' -exec awk '
     function attribute(name,    value) {
       if (!match($0, " " name "=\"[^\"]*")) return ""
@@ -63,46 +71,55 @@ record_run() { # TITLE MAVEN_LOG: reads the test reports below the current folde
       test = attribute("name")
       print "test"
     }
-    /^ *<(failure|error)[ >\/]/ { print "failed\t" suite "#" test }
+    /^ *<(failure|error)[ >\/]/ {
+      print "failed\t" suite "#" test
+      module = FILENAME; sub(/\/target\/.*/, "", module); sub(/.*\/(paddock-)?/, "", module)
+      class = suite; sub(/[^A-Za-z0-9_].*/, "", class)
+      print "repeat\t./paddock test " class " --module " module
+    }
     /^ *<skipped/ {
       reason = attribute("message")
       if (reason == "" && match($0, /Exception: /)) reason = substr($0, RSTART + RLENGTH)
       sub(/^(Assumption failed:|.* ==&gt;) /, "", reason)
       print "aborted\t" suite ": " (reason == "" ? "no reason given" : reason)
     }' {} + >>"$summary/results"
+  # A test JVM that dies leaves no report.
+  [ "$(count_results failed)" = "$before" ] &&
+    ! grep -Eq '^\[ERROR\].*(There are test failures|There was a timeout|forked (VM|process))' "$1"
 }
 
 count_results() { # KIND
   grep -c "^$1" "$summary/results" || true
 }
 
-list_results() { # HEADING KINDS
-  local lines
-  lines=$(grep -E "^($2)" "$summary/results" | cut -f 2 | sort -u | sed 's/^/  /') || return 0
-  printf '%s\n%s\n' "$1" "$lines"
+results() { # KINDS
+  { grep -E "^($1)" "$summary/results" || true; } | cut -f 2 | sort -u
 }
 
-show_cause() { # STEP_LOG: Maven's first errors, or else the last lines
-  echo "No test failed. From the output of the last step:"
-  { grep -m 4 '^\[ERROR\]' "$1" || tail -n 10 "$1"; } | sed 's/^/  /'
-}
-
-print_summary() { # EXIT_STATUS LOG_FILE LAST_STEP STEP_LOG: fails unless the run passed
+# Also writes PREFIX-skipped.log, and PREFIX-failed.log for .ci/run.
+print_summary() { # EXIT_STATUS PREFIX: fails unless the run passed
   local failed skipped time
   failed=$(count_results failed)
   skipped=$(count_results aborted)
   time="$((SECONDS / 60)) min $((SECONDS % 60)) s"
+  results 'skipped|aborted' >"$2-skipped.log"
+  results repeat >"$2-failed.log"
   printf '\n== Summary\n'
-  cat "$summary/times" "$summary/tiers"
-  list_results "Skipped:" 'skipped|aborted'
-  list_results "Failed (output is in the module's target/*-reports):" failed
-  [ "$1" = 0 ] || [ "$failed" != 0 ] || show_cause "$4"
-  echo "Full output: $2"
+  [ ! -s "$2-skipped.log" ] ||
+    echo "Suites skipped or left to a slower tier: $(cut -d: -f1 "$2-skipped.log" | sort -u | grep -c .), listed in $2-skipped.log"
+  cat "$summary/causes"
+  if [ "$failed" != 0 ]; then
+    echo "Failed (output is in the module's target/*-reports):"
+    results failed | sed 's/^/  /'
+    echo "To repeat them:"
+    sed 's/^/  /' "$2-failed.log"
+  fi
+  echo "Full output: $2.log"
   echo "$(($(count_results test) - failed - skipped)) passed, $failed failed, $skipped skipped"
-  if [ "$1" = 0 ] && [ "$failed" = 0 ]; then
+  if [ "$1" = 0 ] && all_steps_passed; then
     echo "Finished in $time."
   else
-    echo "FAILED after $time, in the step \"$3\"."
+    echo "FAILED after $time$(results step | sed 's/.*/, in the step "&"/' | tr -d '\n')."
     return 1
   fi
 }

@@ -16,15 +16,14 @@ other_lettuces=(6.6.0.RELEASE 7.9.0.RELEASE)
 # Nothing depends on these, and they would be built last. The quick tier leaves them to the next.
 # Their POMs set ci.groups accordingly.
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
-late_modules+=,tools/paddock-benchmarks,tests/paddock-tutorial,examples/trending-posts
+late_modules+=,tests/paddock-tutorial,examples/trending-posts
+full_only_module=tools/paddock-benchmarks
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
-smoke_modules=paddock-spring-boot,tests/paddock-engine-tests
-smoke_tests='dev.paddock.engine.*Test,dev.paddock.leases.*Test,dev.paddock.jackson*.*Test'
-smoke_its=PinnedThreadsIT,LettuceFillStoreIT,JedisFillStoreIT,HerdIT,SpringCacheIT
 
 refuse() {
   echo "paddock test: $*" >&2
   echo "Usage: ./paddock test [--module NAME] [--lint | --ci | --full] [--no-lint]" >&2
+  echo "       ./paddock test CLASS[#METHOD] [--module NAME] [--repeat N]" >&2
   exit 2
 }
 
@@ -45,20 +44,39 @@ choose_module() { # NAME, with or without its folder and "paddock-"
   [ "$module" != paddock-core ] || module+=,tests/paddock-engine-tests
 }
 
-start_step() { # TITLE
-  step=$1
+find_named_test() { # selects the modules that have the class
+  local each class=${name%%#*} found=
+  class=${class//.//}
+  for each in $(tested_modules); do
+    if [ -n "$(find "$each/src/test" -path "*/$class.java" -o -path "*/$class.kt" 2>/dev/null)" ]; then
+      found+=,$each
+    fi
+  done
+  [ -n "$found" ] || refuse "there is no test class ${name%%#*}${module:+ in $module}"
+  module=${module:-${found#,}}
+}
+
+step() { # TITLE COMMAND...: records a failure, and lets the run go on
+  local status title=$1
+  echo "== $title"
   : >"$step_log"
-  echo "== $step"
+  # Testing the command with "||" would turn off "set -e" inside it.
+  set +e
+  (
+    set -e
+    "${@:2}"
+  )
+  status=$?
+  set -e
+  [ "$status" = 0 ] || record_failed_step "$title" "$step_log"
 }
 
 logged() { # COMMAND...
   "$@" 2>&1 | tee -a "$step_log" "$log"
 }
 
-verify() { # TITLE MAVEN_OPTION...: one Maven run in the current folder
+verify() { # MAVEN_OPTION...: one Maven run in the current folder
   local each status=0 selection=()
-  start_step "$1"
-  shift
   for each in $(all_modules); do
     rm -rf -- "$each"/target/{surefire-reports,failsafe-reports,selected}
   done
@@ -69,10 +87,11 @@ verify() { # TITLE MAVEN_OPTION...: one Maven run in the current folder
       touch "$each/target/selected"
     done
   fi
-  # More threads than cores, because many tests mostly wait for servers.
-  logged mvn -B -ntp -T 3 --fail-at-end ${selection[@]+"${selection[@]}"} "$@" verify |
+  # More threads than cores, because many tests mostly wait for servers. Maven ignores failed tests,
+  # or it would skip the modules that depend on theirs. record_run fails for them instead.
+  logged mvn -B -ntp -T 3 --fail-at-end -Dmaven.test.failure.ignore ${selection[@]+"${selection[@]}"} "$@" verify |
     show_progress || status=$?
-  record_run "$step" "$step_log"
+  record_run "$step_log"
   return "$status"
 }
 
@@ -85,20 +104,25 @@ tested_modules() {
   esac
 }
 
+check_format() {
+  logged mvn -B -ntp -T 2 -pl "$(tested_modules | xargs | tr ' ' ,)" -Denforcer.skip -Dformat.phase=validate validate |
+    show_progress
+}
+
 # The later steps of a run reuse the classes that this compiles.
 run_lint() {
-  local each modules options=(-Dspotless.check.skip -DskipTests -DskipITs)
-  modules=$(tested_modules | xargs | tr ' ' ,)
-  start_step "Format"
-  logged mvn -B -ntp -T 2 -pl "$modules" -Denforcer.skip -Dformat.phase=validate validate | show_progress
+  local each options=(-Dspotless.check.skip -DskipTests -DskipITs)
+  step "Format" check_format
+  all_steps_passed
   # The linters run inside javac, and Maven would reuse classes that were compiled without them.
   for each in $(tested_modules); do
     rm -rf -- "$each"/target/{classes,test-classes}
   done
   # Kotlin has no linter here, and is compiled again in every run.
   [ -n "$module" ] || options+=(-pl '!tests/paddock-kotlin')
-  verify "Compilation, lint and null checks" "${options[@]}" \
+  step "Compilation, lint and null checks" verify "${options[@]}" \
     -Dassembly.skipAssembly -Dspring-boot.aot.skip -Dspring-boot.repackage.skip
+  all_steps_passed
 }
 
 in_copy() { # COMMAND...: keeps its build output apart from the checkout's
@@ -107,7 +131,6 @@ in_copy() { # COMMAND...: keeps its build output apart from the checkout's
   tar --exclude=target --exclude=node_modules -cf - . | tar -C "$copy" -xf -
   cd -- "$copy"
   "$@"
-  cd -- "$home"
 }
 
 find_jdk25() {
@@ -134,8 +157,7 @@ check_lab_page() {
     record_skip "the lab's JavaScript" "npm is not installed"
     return
   fi
-  start_step "The lab's JavaScript"
-  logged test_lab_page
+  step "The lab's JavaScript" logged test_lab_page
 }
 
 check_boot_versions() {
@@ -144,64 +166,88 @@ check_boot_versions() {
     record_skip "every version of Spring Boot" "redis-server or etcd is not installed"
     return
   fi
-  start_step "Every version of Spring Boot"
-  logged .ci/consumer --all-versions
+  step "Every version of Spring Boot" logged .ci/consumer --all-versions
 }
 
 check_jitpack() {
   [ "${module:-paddock-spring-boot-adopt}" = paddock-spring-boot-adopt ] || return 0
-  start_step "The JitPack build"
-  in_copy logged .ci/jitpack
+  step "The JitPack build" in_copy logged .ci/jitpack
+}
+
+verify_named_test() {
+  local before tests=$name selection
+  before=$(count_results test)
+  # The method may be in a nested class.
+  [[ $name != *#* ]] || tests+=",${name%%#*}\$*#${name#*#}"
+  case ${name%%#*} in
+    *IT) selection=(-Dtest=none -Dit.test="$tests") ;;
+    *) selection=(-Dtest="$tests" -DskipITs) ;;
+  esac
+  verify "${unchecked[@]}" "${selection[@]}" -DexcludedGroups= \
+    -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+  [ "$(count_results test)" != "$before" ] || {
+    logged echo "[ERROR] No test matches $name"
+    return 1
+  }
+}
+
+run_named() {
+  local run
+  for ((run = 1; run <= ${repeat:-1}; run++)); do
+    step "$name${repeat:+, run $run of $repeat}" verify_named_test
+    all_steps_passed
+  done
 }
 
 run_quick() {
   local options=("${unchecked[@]}")
-  record_tier ci "faults, several JVMs, installed programs or slow tests"
-  record_tier full "version matrix and long runs"
+  record_tier ci
+  record_tier full
   if [ -z "$module" ]; then
     record_skip "lint, null checks and the format check" "left to ./paddock test --lint"
     record_skip "${late_modules//,/, }" "left to ./paddock test --ci"
-    options+=(-pl "!${late_modules//,/,!}")
+    record_skip "$full_only_module" "left to ./paddock test --full"
+    options+=(-pl "!${late_modules//,/,!},!$full_only_module")
   fi
-  verify "Unit tests and embedded servers" "${options[@]}"
+  step "Unit tests and embedded servers" verify "${options[@]}"
 }
 
 run_ci() {
-  record_tier full "version matrix and long runs"
-  verify "Faults, several JVMs, installed programs and slow tests" "${unchecked[@]}" -Dpaddock.tier=ci
-  check_lab_page
-  if [ -z "$module" ] && find_jdk25; then
-    verify "Smoke run on JDK 25" "${unchecked[@]}" -pl "$smoke_modules" -am -Djvm="$jdk25/bin/java" \
-      -Dtest="$smoke_tests" -Dsurefire.failIfNoSpecifiedTests=false \
-      -Dit.test="$smoke_its" -Dfailsafe.failIfNoSpecifiedTests=false
+  local options=("${unchecked[@]}" -Dpaddock.tier=ci)
+  record_tier full
+  if [ -z "$module" ]; then
+    record_skip "$full_only_module" "left to ./paddock test --full"
+    options+=(-pl "!$full_only_module")
   fi
+  step "Faults, several JVMs, installed programs and slow tests" verify "${options[@]}"
+  check_lab_page
 }
 
 run_full() {
   local lettuce
-  verify "Every test" "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions
+  step "Every test" verify "${unchecked[@]}" -DexcludedGroups= -Dpaddock.clientVersions
   check_lab_page
   check_boot_versions
   check_jitpack
   if [ "${module:-paddock-redis-lettuce}" = paddock-redis-lettuce ]; then
     for lettuce in "${other_lettuces[@]}"; do
-      module=paddock-redis-lettuce in_copy verify "Lettuce $lettuce" \
+      module=paddock-redis-lettuce step "Lettuce $lettuce" in_copy verify \
         -Dlettuce.version="$lettuce" -Dchecks=off -DexcludedGroups=full
     done
   fi
   if find_jdk25; then
-    JAVA_HOME=$jdk25 in_copy verify "Build, Javadoc and tests on JDK 25" -Papi-docs -DexcludedGroups=any-jdk
+    JAVA_HOME=$jdk25 step "Build, Javadoc and tests on JDK 25" in_copy verify -Papi-docs -DexcludedGroups=any-jdk
   fi
 }
 
 finish() {
   local status=$?
-  print_summary "$status" "$log" "$step" "$step_log" || status=1
+  print_summary "$status" "target/test-$tier" || status=1
   rm -rf -- "$scratch"
   exit "$status"
 }
 
-tier=quick module='' lint=true
+tier=quick module='' name='' repeat='' lint=true
 while [ $# -gt 0 ]; do
   case $1 in
     --no-lint) lint=false ;;
@@ -214,11 +260,27 @@ while [ $# -gt 0 ]; do
       shift
       ;;
     --module=*) choose_module "${1#*=}" ;;
+    --repeat)
+      repeat=${2:-none}
+      [ $# = 1 ] || shift
+      ;;
+    --repeat=*) repeat=${1#*=} ;;
     # Cut short, because the rest may hold a password.
-    *) refuse "unknown argument ${1%%[=:]*}" ;;
+    "" | *[!A-Za-z0-9_.#*+]*) refuse "unknown argument ${1%%[=:]*}" ;;
+    *)
+      [ -z "$name" ] || refuse "name only one test"
+      name=$1
+      ;;
   esac
   shift
 done
+[[ ${repeat:-1} =~ ^[1-9][0-9]{0,5}$ ]] || refuse "--repeat takes a positive number"
+[ -z "$repeat" ] || [ -n "$name" ] || refuse "--repeat needs the name of a test"
+if [ -n "$name" ]; then
+  [ "$tier" = quick ] || refuse "a named test runs whatever its tier: leave out --$tier"
+  find_named_test
+  tier=named lint=false
+fi
 [ "$tier" != lint ] || [ "$lint" = true ] || refuse "choose one of --lint and --no-lint"
 [ "$tier" != quick ] || [ -n "$module" ] || lint=false
 [ -z "${PADDOCK_JDK25:-}" ] || grep -qs '^JAVA_VERSION="25' "$PADDOCK_JDK25/release" ||
@@ -229,17 +291,16 @@ export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m ${MAVE
 [[ "$MAVEN_OPTS ${JAVA_TOOL_OPTIONS:-}" == *+Use*GC* ]] || MAVEN_OPTS+=" -XX:+UseParallelGC"
 scratch=$(mktemp -d)
 log=$home/target/test-$tier.log
-step=Set-up
 step_log=$scratch/step.log
 mkdir -p "$home/target"
 : >"$log"
-: >"$step_log"
-echo "Maven's full output goes to $log"
+echo "Maven's full output goes to target/test-$tier.log"
 start_summary "$scratch"
 trap finish EXIT
 trap 'exit 130' INT TERM
 [ "$lint" = false ] || run_lint
 case $tier in
+  named) run_named ;;
   quick) run_quick ;;
   ci) run_ci ;;
   full) run_full ;;

@@ -14,12 +14,14 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code ./paddock test}, with a fake Maven that writes a given test report. */
+@Tag("ci")
 final class TestCommandTest {
   @TempDir private Path home;
 
@@ -31,7 +33,9 @@ final class TestCommandTest {
       write(file, Files.readString(Path.of("..", file)));
     }
     write("output", "");
+    write("paddock-core/src/test/java/p/GoodIT.java", "");
     maven(0, "");
+    program("npm", "#!/bin/sh\nexit 1");
   }
 
   private Path write(String name, String text) throws IOException {
@@ -76,7 +80,14 @@ final class TestCommandTest {
     "--module nothing, --module takes one of: bom core",
     "--module core --module redis, only once",
     "--ci --full, choose one",
-    "--lint --no-lint, choose one"
+    "--lint --no-lint, choose one",
+    "MissingIT, there is no test class MissingIT",
+    "GoodIT --module redis, there is no test class GoodIT in paddock-redis",
+    "GoodIT --ci, leave out --ci",
+    "GoodIT GoodIT, only one test",
+    "GoodIT --repeat 0, positive number",
+    "GoodIT --repeat, positive number",
+    "--repeat 2, needs the name"
   })
   void badArguments_areRefusedBeforeTheBuild(String args, String message) throws Exception {
     assertThat(run(2, args.split(" ", -1))).contains(message).doesNotContain("mvn", "hunter2");
@@ -97,7 +108,7 @@ final class TestCommandTest {
   }
 
   @Test
-  void summary_hasModuleTimesAndEverySkippedSuite() throws Exception {
+  void summary_countsTheSkippedSuites_andALogListsThem() throws Exception {
     write("paddock-etcd/src/test/SlowIT.java", "@Tag(\"ci\")");
     maven(
         0,
@@ -113,14 +124,35 @@ final class TestCommandTest {
         """);
 
     assertThat(run(0))
-        .containsSubsequence(
-            "== Summary",
-            "paddock-core ..... SUCCESS [  8.457 s]",
-            "Left to ./paddock test --ci",
-            "SlowIT",
+        .contains(": 6, listed in target/test-quick-skipped.log", "1 passed, 0 failed, 2 skipped")
+        .doesNotContain("SlowIT", "AbortedIT", home.toString());
+    assertThat(skipped())
+        .contains(
+            "SlowIT: left to ./paddock test --ci",
             "AbortedIT: no TLS",
-            "DisabledIT: needs Java 21",
-            "1 passed, 0 failed, 2 skipped");
+            "DisabledIT: needs Java 21");
+  }
+
+  private String skipped() throws IOException {
+    return Files.readString(home.resolve("target/test-quick-skipped.log"));
+  }
+
+  @Test
+  void namedTest_runsInItsModuleWhateverItsTag_asOftenAsAsked() throws Exception {
+    maven(0, "<testcase name=\"a\" classname=\"p.GoodIT\"/>\n");
+
+    assertThat(run(0, "GoodIT#a", "--repeat", "2")).contains("2 passed, 0 failed");
+    assertThat(mavenCalls("named"))
+        .hasSize(2)
+        .last()
+        .asString()
+        .contains("-pl paddock-core -am", "-Dit.test=GoodIT#a,", "-DexcludedGroups= ");
+  }
+
+  @Test
+  void namedMethod_thatMatchesNothing_failsAndIsNotRepeated() throws Exception {
+    assertThat(run(1, "p.GoodIT#typo", "--repeat=3")).contains("No test matches p.GoodIT#typo");
+    assertThat(mavenCalls("named")).hasSize(1);
   }
 
   @Test
@@ -144,11 +176,13 @@ final class TestCommandTest {
 
   @Test
   void modulesThatTheQuickTierLeavesOut_areTestedByTheNext() throws Exception {
-    assertThat(run(0))
+    run(0);
+    assertThat(skipped())
         .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
     String leftOut = mavenCalls("quick").get(0).replaceAll(".* -pl (\\S+) .*", "$1");
     assertThat(leftOut.replace("!", "").split(",", -1))
         .hasSize(6)
+        .filteredOn(module -> !module.equals("tools/paddock-benchmarks"))
         .allSatisfy(
             module ->
                 assertThat(Path.of("..", module, "pom.xml"))
@@ -157,7 +191,8 @@ final class TestCommandTest {
 
     maven(1, "");
     run(1, "--ci", "--no-lint");
-    assertThat(mavenCalls("ci").get(0)).contains("-Dpaddock.tier=ci").doesNotContain("-pl");
+    assertThat(mavenCalls("ci").get(0))
+        .contains("-Dpaddock.tier=ci", "-pl !tools/paddock-benchmarks ");
   }
 
   @ParameterizedTest
@@ -166,15 +201,15 @@ final class TestCommandTest {
       throws Exception {
     Path core = write("paddock-core/target/classes/A.class", "");
     Path late = write("tools/paddock-benchmarks/target/test-classes/A.class", "");
-    assertThat(run(0)).contains("lint, null checks and the format check: left to");
+    run(0);
+    assertThat(skipped()).contains("lint, null checks and the format check: left to");
     assertThat(mavenCalls("quick")).singleElement().asString().contains("-Dchecks=off");
     assertThat(List.of(core, late)).allMatch(Files::exists);
 
-    // This ends a tier after its first tests.
-    program("npm", "#!/bin/sh\nexit 1");
     run(exitCode, "--" + tier);
     assertThat(mavenCalls(tier))
         .filteredOn(call -> call.endsWith(" verify") && !call.contains("-Dchecks=off"))
+        .filteredOn(call -> !call.contains("-Papi-docs")) // The separate build on JDK 25.
         .singleElement()
         .asString()
         .contains("-pl !tests/paddock-kotlin -")
@@ -227,18 +262,21 @@ final class TestCommandTest {
   }
 
   @Test
-  void failedTest_isNamed() throws Exception {
-    maven(1, "<testcase name=\"a\" classname=\"p.BadIT\">\n<failure/>\n</testcase>\n");
+  void failedTest_isNamedWithItsCommand_afterTheOtherSteps() throws Exception {
+    maven(0, "<testcase name=\"a\" classname=\"p.BadIT$Inner\">\n<failure/>\n</testcase>\n");
 
     assertThat(run(1))
-        .contains("BadIT#a", "0 passed, 1 failed", "FAILED")
-        .doesNotContain("No test failed");
+        .contains("BadIT$Inner#a", "./paddock test BadIT --module core", "0 passed, 1 failed");
+    assertThat(home.resolve("target/test-quick-failed.log"))
+        .hasContent("./paddock test BadIT --module core");
+    assertThat(run(1, "--ci", "--no-lint")).contains("== The lab's JavaScript");
   }
 
-  @Test
-  void failedBuild_withoutAFailedTest_endsWithItsError() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"0", "1"})
+  void failedBuild_withoutAFailedTest_endsWithItsError(int mavenExitCode) throws Exception {
     write("output", "[ERROR] The forked VM terminated\n" + "[INFO] more\n".repeat(20));
-    maven(1, "");
+    maven(mavenExitCode, "");
 
     assertThat(run(1))
         .containsSubsequence(

@@ -1,0 +1,71 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code .ci/run}, with fake steps. */
+final class GateTest {
+  @TempDir private Path home;
+
+  @BeforeEach
+  void install() throws IOException {
+    Files.createDirectory(home.resolve(".ci"));
+    Files.createDirectory(home.resolve("target"));
+    Files.copy(Path.of("../.ci/run"), home.resolve(".ci/run"));
+    Files.createFile(home.resolve(".ci/programs.sh"));
+    for (String step :
+        List.of("paddock", ".ci/lint-scripts", ".ci/compatibility", ".ci/consumer")) {
+      program(step, "");
+    }
+  }
+
+  private void program(String name, String script) throws IOException {
+    Path file = Files.writeString(home.resolve(name), "#!/bin/sh\necho ran $0 $*\n" + script);
+    assertThat(file.toFile().setExecutable(true)).isTrue();
+  }
+
+  private String run(int exitCode, String... args) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder("bash", home + "/.ci/run");
+    builder.command().addAll(List.of(args));
+    Process process = builder.redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
+    return output;
+  }
+
+  @Test
+  void failedStep_isNotRetried_andIsListedAfterAllOthersHaveRun() throws Exception {
+    program(
+        "paddock",
+        "[ $# != 1 ] || { echo ./paddock test BadIT >target/test-quick-failed.log; exit 1; }");
+
+    assertThat(run(1))
+        .containsOnlyOnce("ran ./paddock test\n")
+        .contains("ran ./paddock test --ci", "ran .ci/consumer")
+        .endsWith("  .ci/run --only quick\n    ./paddock test BadIT\n");
+  }
+
+  @Test
+  void failedLint_endsTheRun() throws Exception {
+    program("paddock", "exit 1");
+    assertThat(run(1)).containsOnlyOnce("ran ").endsWith("--only lint\n");
+  }
+
+  @Test
+  void only_runsOneStep_andRefusesAnUnknownOne() throws Exception {
+    assertThat(run(0, "--only", "consumer")).containsOnlyOnce("ran ").contains(".ci/consumer");
+    assertThat(run(2, "--only", "consume")).contains("Steps: lint").doesNotContain("ran ");
+  }
+}
