@@ -13,8 +13,8 @@
 
   <properties>
     <skipITs>false</skipITs>
-    <!-- The remaining modules wait for this one, so its tests get both cores. -->
-    <forkCount>2</forkCount>
+    <!-- The remaining modules wait for this one, whose tests are often idle. -->
+    <forkCount>3</forkCount>
     <boot3>${project.build.directory}/boot3</boot3>
     <!-- What Spring Boot brings; inherited versions would win over those of its BOM. -->
     <h2.version>2.4.240</h2.version>

@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "43 1 * * *" # The nightly run takes --full.
   workflow_dispatch:
     inputs:
       coverage:
@@ -16,7 +18,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 60 }}
     container:
       # Debian 12 with git and Node.js. .ci/run installs everything else.
       image: node:20-bookworm
@@ -47,7 +49,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--full' || '' }}
         env:
           PADDOCK_JDK25: ${{ steps.jdk25.outputs.path }}
       - if: inputs.coverage

@@ -345,7 +345,7 @@ public final class RedisServerProcess implements AutoCloseable {
         return;
       }
       closed = true;
-      end(true);
+      end(false);
     } finally {
       lock.unlock();
     }

@@ -209,10 +209,9 @@ final class LabPageIT {
                             : "cluster"));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"recipe", "token-release", "paddock-killed", "redlock"})
-  void page_oneExperimentOfEachKind_showsItsEvents(String experiment) throws Exception {
-    page_eachExperiment_showsWhatTheEngineTold(experiment, "standalone");
+  @Test
+  void page_ofAKilledLoader_showsItsEvents() throws Exception {
+    page_eachExperiment_showsWhatTheEngineTold("paddock-killed", "standalone");
   }
 
   @Tag("full")
@@ -261,6 +260,7 @@ final class LabPageIT {
     }
   }
 
+  @Tag("full")
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -279,6 +279,7 @@ final class LabPageIT {
     assertFigures(run);
   }
 
+  @Tag("full")
   @ParameterizedTest
   @MethodSource("experiments")
   void page_beforeARun_saysWhatItWillShow(String experiment, String topology) throws Exception {
@@ -291,6 +292,7 @@ final class LabPageIT {
     assertThat(text("#side-a .outcome")).matches("[A-Z].*[.]");
   }
 
+  @Tag("full")
   @Test
   void page_sameScales_holdForTheQueriesToTheSourceToo() throws Exception {
     browser.look(1280, 900, 1, false);
@@ -306,6 +308,7 @@ final class LabPageIT {
     browser.awaitTrue("!" + alike, LIMIT);
   }
 
+  @Tag("full")
   @Test
   void toolPicture_showsWhatTheToolsPrintInTheirColours() throws Exception {
     browser.open(ToolPicture.page());
@@ -316,6 +319,7 @@ final class LabPageIT {
     assertThat(text(".code31").strip()).isEqualTo("FAULT");
   }
 
+  @Tag("full")
   @Test
   void page_stoppedWhileTheFirstRuns_saysSoOnBothSides() throws Exception {
     browser.look(1280, 900, 1, false);
@@ -336,6 +340,7 @@ final class LabPageIT {
     assertThat(browser.evaluate("document.querySelectorAll('#history tr').length")).isEqualTo(0);
   }
 
+  @Tag("full")
   @Test
   void page_labEndsInMidRun_saysSo() throws Exception {
     try (LabServer ending = new LabServer(0)) {
@@ -347,6 +352,7 @@ final class LabPageIT {
     assertThat(text("#side-b .status")).isEqualTo("Not run.");
   }
 
+  @Tag("full")
   @Test
   void page_refusedPlan_saysWhy() throws Exception {
     browser.look(1280, 900, 1, false);
@@ -360,6 +366,7 @@ final class LabPageIT {
     browser.forgetComplaints();
   }
 
+  @Tag("full")
   @Test
   void page_narrow_doesNotScrollSidewaysAndKeysGoFromSignToSign() throws Exception {
     Run run = runA("a=paddock-wait" + SMALL);
@@ -386,6 +393,7 @@ final class LabPageIT {
         .isEqualTo(List.of());
   }
 
+  @Tag("full")
   @Test
   void savedFile_opensAloneWithTheSameRun(@TempDir Path folder) throws Exception {
     Run run = runA("a=paddock-invalidated" + SMALL);
@@ -421,6 +429,7 @@ final class LabPageIT {
     assertThat(text(".saved code")).contains("a=paddock-invalidated&pa=2&ca=5");
   }
 
+  @Tag("full")
   @Test
   void link_withSettings_fillsTheFormAndComesBackTheSame() throws Exception {
     String settings =
@@ -437,6 +446,7 @@ final class LabPageIT {
     assertThat(text("#note")).isEmpty();
   }
 
+  @Tag("full")
   @Test
   void link_withWhatIsNotThere_saysSoAndWhatIsTakenInstead() throws Exception {
     browser.open(server.uri() + "#a=nosuch&b=%%");

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The first stampede does not wait for Lettuce's pub/sub classes, or for those of a load. */
+@Tag("ci")
 final class PubSubClassesIT {
   /** Connects and stays idle until its input ends. */
   static final class Idle {
@@ -83,7 +84,6 @@ final class PubSubClassesIT {
     }
   }
 
-  @Tag("ci")
   @Test
   void preloadedClusterProxy_isTheOneThatLettuceUses() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start();

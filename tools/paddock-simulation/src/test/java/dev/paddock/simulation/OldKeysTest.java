@@ -13,11 +13,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.simulation.OldKeys.Count;
 import dev.paddock.simulation.Saves.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The old values that plain deletes leave in ordinary traffic, with Paddock and without it. */
+@Tag("ci")
 final class OldKeysTest {
   private static final int SEEDS = 80;
   private static final TrafficReport report = new TrafficReport();

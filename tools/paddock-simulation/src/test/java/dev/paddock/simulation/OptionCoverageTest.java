@@ -26,9 +26,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every public option and operation of a cache is simulated, or excluded here with a reason. */
+@Tag("ci")
 final class OptionCoverageTest {
   private static final int RUNS = 60;
   private static final List<Class<?>> API =

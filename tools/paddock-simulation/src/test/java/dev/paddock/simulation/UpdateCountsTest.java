@@ -11,11 +11,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.simulation.Transaction.Change;
 import dev.paddock.simulation.UpdateCounts.Count;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What transactions that change a row read back and leave cached, with Paddock and without it. */
+@Tag("ci")
 final class UpdateCountsTest {
   private static final int SEEDS = 20;
   private static final TrafficReport report = new TrafficReport();

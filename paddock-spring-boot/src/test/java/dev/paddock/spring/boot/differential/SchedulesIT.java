@@ -67,6 +67,20 @@ final class SchedulesIT {
 
   @Tag("full")
   @ParameterizedTest(name = "{0}")
+  @MethodSource("moreRefreshing")
+  void moreSchedules_withEarlyRefresh_areNoWorseWithPaddock(Path file) throws IOException {
+    schedule_withEarlyRefresh_isNoWorseWithPaddock(file);
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("moreDoubting")
+  void moreSchedules_withKeysInDoubt_letTransactionsReadTheirChanges(Path file) throws IOException {
+    schedule_withKeysInDoubt_letsTransactionsReadTheirChanges(file);
+  }
+
+  @Tag("full")
+  @ParameterizedTest(name = "{0}")
   @MethodSource("saved")
   void schedule_saved_isNoWorseWithPaddock(Path file) throws IOException {
     new Comparison(file).verify();
@@ -111,7 +125,11 @@ final class SchedulesIT {
   }
 
   static List<Path> refreshing() throws IOException {
-    return files("refresh");
+    return files("refresh").subList(0, 1);
+  }
+
+  static Stream<Path> moreRefreshing() throws IOException {
+    return files("refresh").stream().skip(1);
   }
 
   static List<Path> hanging() throws IOException {
@@ -119,7 +137,11 @@ final class SchedulesIT {
   }
 
   static List<Path> doubting() throws IOException {
-    return files("doubt");
+    return files("doubt").subList(0, 1);
+  }
+
+  static Stream<Path> moreDoubting() throws IOException {
+    return files("doubt").stream().skip(1);
   }
 
   static List<Path> committing() throws IOException {

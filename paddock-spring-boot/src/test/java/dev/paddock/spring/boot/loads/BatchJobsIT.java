@@ -30,6 +30,7 @@ import org.springframework.data.redis.cache.RedisCacheManager;
 
 /** Long and parallel transactions, whose puts and evictions wait for the commit. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class BatchJobsIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final List<Instance> started = new ArrayList<>();
@@ -84,7 +85,6 @@ final class BatchJobsIT {
   }
 
   @Test
-  @Tag("ci")
   void hugeTransaction_holdsABoundedNumberOfLoads_andStoresAllValues() {
     Instance app = start(CacheKind.LETTUCE);
 
@@ -104,7 +104,6 @@ final class BatchJobsIT {
   }
 
   @Test
-  @Tag("ci")
   void hugeTransactionOfACacheAside_holdsABoundedNumberOfLoads_andStoresAllValues() {
     Instance app = start(CacheKind.LETTUCE);
     var template = Templates.plain(app);
