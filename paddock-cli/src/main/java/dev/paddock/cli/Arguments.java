@@ -10,32 +10,31 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Whether arguments came as they were typed. The JVM decodes them by the locale; in the one called
- * C, which cron jobs and slim containers have, it puts a question mark in place of each byte that
- * is not ASCII. A tool would then answer about another key.
+ * Detects arguments that the JVM could not decode. In the C locale, which is common in cron jobs
+ * and slim containers, the JVM replaces each non-ASCII byte with a question mark. A command would
+ * then act on the wrong key.
  */
 final class Arguments {
   private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
   private Arguments() {}
 
-  /** Judges the arguments of this process. */
   static boolean areReadable(String[] args) {
     byte[] typed;
     try {
       typed = Files.readAllBytes(COMMAND_LINE);
     } catch (IOException e) {
-      // Another system: what the JVM has marked itself is seen all the same.
+      // Without /proc, only the JVM's own replacement characters can be detected.
       typed = new byte[0];
     }
     return areReadable(args, System.getProperty("sun.jnu.encoding", ""), typed);
   }
 
   /**
-   * Judges arguments.
+   * Returns whether the arguments were decoded without loss.
    *
-   * @param encoding by which the JVM has decoded them
-   * @param typed the command line, each part ended by a zero; its last ones are the arguments
+   * @param encoding the charset that the JVM used to decode them
+   * @param typed the raw command line: NUL-terminated strings, ending with the arguments
    */
   static boolean areReadable(String[] args, String encoding, byte[] typed) {
     boolean asked = false;
@@ -55,7 +54,9 @@ final class Arguments {
     };
   }
 
-  /** Whether one of the last parts holds more than ASCII. */
+  /**
+   * Returns whether the last {@code parts} strings of the command line contain a non-ASCII byte.
+   */
   private static boolean hasMore(byte[] typed, int parts) {
     int left = parts;
     for (int i = typed.length - 2; i >= 0 && left > 0; i--) {

@@ -12,7 +12,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Says what is wrong with arguments, and repeats none that may be or hold a password. */
+/** Formats usage errors without echoing any argument that might contain a password. */
 final class Mistakes {
   private Mistakes() {}
 
@@ -25,7 +25,7 @@ final class Mistakes {
       if (arg.contains("@") || arg.startsWith("--ask-password=")) {
         String value = arg.replaceFirst("^--[a-z-]+=", "");
         text = hidden(text, value);
-        // Options that take lists complain of a part.
+        // The error for a list option quotes a single element.
         for (String part : value.split(",", -1)) {
           text = hidden(text, part);
         }

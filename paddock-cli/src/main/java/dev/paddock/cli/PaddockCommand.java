@@ -24,7 +24,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** The command line: {@code paddock} and its commands. */
+/** The entry point of the {@code paddock} command line. */
 @Command(
     name = "paddock",
     description = "Paddock: a stampede-proof cache and distributed locks for Java on Redis.",
@@ -50,17 +50,9 @@ public final class PaddockCommand implements Runnable {
   private static final String NO_UNSAFE = "io.netty.noUnsafe";
   private static final Logger ENGINE_LOG = Logger.getLogger("dev.paddock");
 
-  /** Makes the command. */
-  public PaddockCommand() {}
-
-  /**
-   * Runs the command and ends the JVM.
-   *
-   * @param args the arguments
-   */
   public static void main(String[] args) {
     if (System.getProperty(NO_UNSAFE) == null) {
-      // Before Netty is loaded: from Java 24 on the JVM prints warnings about what it does else.
+      // Must be set before Netty loads. Java 24 and later warn about its use of Unsafe.
       System.setProperty(NO_UNSAFE, "true");
     }
     if (!Arguments.areReadable(args)) {
@@ -74,11 +66,6 @@ public final class PaddockCommand implements Runnable {
     System.exit(commandLine().execute(args));
   }
 
-  /**
-   * Makes the parser of the command line.
-   *
-   * @return a parser that has parsed nothing yet
-   */
   static CommandLine commandLine() {
     return new CommandLine(new PaddockCommand())
         .setUsageHelpAutoWidth(false)
@@ -96,13 +83,16 @@ public final class PaddockCommand implements Runnable {
         "missing command: demo, lab, advise, soak, doctor, lease, cache, completion or help");
   }
 
-  /** For the tools of operators 1 is an answer: "warnings", "free", "not there". */
+  /**
+   * Reports an unexpected exception. The doctor, lease and cache commands cannot use picocli's
+   * default exit code of 1, because they return it for normal results such as "not found".
+   */
   private static int crash(Exception e, CommandLine command, ParseResult parsed) throws Exception {
     if (command.getCommandSpec().exitCodeOnInvalidInput() != ExitCodes.USAGE) {
       throw e;
     }
     PrintWriter err = command.getErr();
-    // Without its message, which may hold a password.
+    // Omit the exception's message, which may contain a password.
     err.println("Internal error; please report it: " + e.getClass().getName());
     for (StackTraceElement frame : e.getStackTrace()) {
       err.println("  at " + frame);

@@ -11,12 +11,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import picocli.CommandLine.IVersionProvider;
 
-/** What {@code --version} prints: of the program, and of the Java that runs it. */
+/** Supplies the Paddock and Java versions for {@code --version}. */
 public final class ProgramVersion implements IVersionProvider {
   private static final String RESOURCE = "version.txt";
-
-  /** Makes the provider. */
-  public ProgramVersion() {}
 
   @Override
   public String[] getVersion() throws IOException {

@@ -12,8 +12,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * Runs the tools once at a Redis of its own and shows nothing: the script lets the JVM write down
- * which classes that took, so that later starts need not read and check them again.
+ * Runs the doctor, lease and cache commands silently against a temporary Redis. The launcher uses
+ * this run to build a class data sharing (CDS) archive, which speeds up later starts.
  */
 @Command(name = "rehearse", hidden = true)
 final class RehearseCommand implements Callable<Integer> {
@@ -25,9 +25,6 @@ final class RehearseCommand implements Callable<Integer> {
     {"cache", "invalidate", "x", "1"},
     {"cache", "invalidate", "x", "--all", "--yes"}
   };
-
-  /** Makes the command. */
-  RehearseCommand() {}
 
   @Override
   public Integer call() {

@@ -1,4 +1,4 @@
-/** The {@code paddock} command. {@link dev.paddock.cli.PaddockCommand} is where it starts. */
+/** The {@code paddock} command line. Its entry point is {@link dev.paddock.cli.PaddockCommand}. */
 @NullMarked
 package dev.paddock.cli;
 

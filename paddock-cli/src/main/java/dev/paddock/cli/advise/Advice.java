@@ -10,30 +10,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What follows from a workload. Requests are taken to come independently of each other (a Poisson
- * process), each load to take p50, and no process to fail.
+ * Computes estimates and recommended settings for a workload. Assumes that requests arrive
+ * independently (a Poisson process), that every load takes the median time, and that no process
+ * fails.
  */
 final class Advice {
   /** Euler's constant. */
   private static final double GAMMA = 0.5772156649;
 
-  /** What the product counts a load as, at most: a part of the TTL. */
+  /** Early refresh caps the load time in its formula at this fraction of the TTL. */
   private static final double DELTA_PART_MAX = 0.1;
 
   private static final double DELTA_MIN = 0.001;
 
-  /** How many of 100 expiries callers may meet with early refresh. */
+  /** The largest acceptable fraction of expiries that early refresh fails to prevent. */
   private static final double NOTICED_MAX = 0.01;
 
   private static final double BETA_MAX = 10;
 
-  /** Of the TTL; what is refreshed earlier than that is loaded more often than need be. */
+  /** Refreshing more than this fraction of the TTL before expiry causes too many extra loads. */
   private static final double GAP_PART_MAX = 0.25;
 
-  /** The hits on one value that make a key of an adopted cache hot, in one process. */
+  /** An adopted cache treats a key as hot once one process has had this many hits on its value. */
   private static final double HOT_HITS = 8;
 
-  /** A figure with the reason for it. */
+  /** One line of the report: a value and the formula behind it. */
   record Figure(String name, double value, String unit, String shown, String formula) {}
 
   private final Workload load;
@@ -44,11 +45,6 @@ final class Advice {
     this(load, Mode.NATIVE, List.of());
   }
 
-  /**
-   * Calculates.
-   *
-   * @param notes what to think of besides, known before
-   */
   Advice(Workload load, Mode mode, List<String> notes) {
     this.mode = mode;
     this.load = load;
@@ -63,23 +59,23 @@ final class Advice {
     return load;
   }
 
-  /** Loads for each expiry of cache-aside without protection. */
+  /** Returns the number of loads per expiry for unprotected cache-aside. */
   double loadsUnprotected() {
     return 1 + load.rate() * load.p50();
   }
 
-  /** Loads for each expiry with one load at a time in each process. */
+  /** Returns the number of loads per expiry if each process runs one load at a time. */
   double loadsPerProcess() {
     double others = load.processes() - 1.0;
     return 1 + others * (1 - Math.exp(-load.rate() * load.p50() / load.processes()));
   }
 
-  /** From one expiry to the next, in seconds. */
+  /** Returns the time between two expiries, in seconds. */
   double cycle() {
     return load.ttl() + 1 / load.rate() + load.p50();
   }
 
-  /** Callers for each expiry that come while the value is loaded. */
+  /** Returns the number of callers that arrive during one load. */
   double waiters() {
     return load.rate() * load.p50();
   }
@@ -92,17 +88,19 @@ final class Advice {
     return lease() + load.p99() + 1 / load.rate();
   }
 
-  /** A load's time as early refresh counts it. */
+  /** Returns the load time that the early refresh formula uses (delta in the XFetch paper). */
   double delta() {
     return Math.max(DELTA_MIN, Math.min(load.p50(), load.ttl() * DELTA_PART_MAX));
   }
 
-  /** How long before its expiry an adopted cache refreshes a hot key, in seconds. */
+  /** Returns how many seconds before expiry an adopted cache may refresh a hot key. */
   private double window(double beta) {
     return Math.min(load.ttl() / 2, beta * Math.max(0.1, 3 * load.p50()));
   }
 
-  /** The chance that no process has had enough hits on a value when its window opens. */
+  /**
+   * Returns the probability that no process considers the key hot when the refresh window opens.
+   */
   private double cold(double beta) {
     double hits = load.rate() / load.processes() * (load.ttl() - window(beta));
     double term = Math.exp(-hits);
@@ -114,28 +112,28 @@ final class Advice {
     return Math.pow(fewer, load.processes());
   }
 
-  /** How many draw a refresh before an expiry, by the formula alone. */
+  /** Returns how many requests trigger a refresh per expiry, before the lease deduplicates them. */
   double draws(double beta) {
     if (mode != Mode.NATIVE) {
       return 1 - noticed(beta);
     }
-    // As many as are asked while the first one's load runs, at most.
+    // At most, every request that arrives during the first refresh triggers another.
     return Math.min(loadsUnprotected(), Math.exp(load.p50() / (delta() * beta)));
   }
 
-  /** How long before the expiry the first draws a refresh, in seconds on average. */
+  /** Returns the mean time from the first refresh to the expiry, in seconds. */
   double gap(double beta) {
     if (mode != Mode.NATIVE) {
       return mode == Mode.ADOPTED ? Math.max(0, window(beta) - 1 / load.rate()) : 0;
     }
     double scale = delta() * beta;
     double many = load.rate() * scale;
-    // The paper's is for many requests within a load; it is exact with the integral that it leaves
-    // out.
+    // The XFetch paper's formula assumes many requests per load. Adding the exponential integral
+    // makes it exact.
     return scale * (Math.log(many) + GAMMA + exponentialIntegral(many));
   }
 
-  /** The part of expiries at which no refresh was begun early enough. */
+  /** Returns the fraction of expiries for which no refresh starts in time. */
   double noticed(double beta) {
     if (mode != Mode.NATIVE) {
       double late = Math.exp(-load.rate() * Math.max(0, window(beta) - load.p50()));
@@ -145,7 +143,9 @@ final class Advice {
     return Math.exp(-many * Math.exp(-load.p50() / (delta() * beta)));
   }
 
-  /** The beta that was given, else 1, or more where callers would meet too many expiries. */
+  /**
+   * Returns the user's beta, or else the smallest beta from 1 to 10 that prevents enough expiries.
+   */
   double beta() {
     if (load.beta() > 0) {
       return load.beta();
@@ -161,7 +161,7 @@ final class Advice {
     return noticed(beta()) <= NOTICED_MAX && gap(beta()) <= load.ttl() * GAP_PART_MAX;
   }
 
-  /** E1(x), by its series below 1 and its continued fraction above. */
+  /** Computes E1(x), using its power series up to 1 and its continued fraction above. */
   static double exponentialIntegral(double x) {
     if (x > 700) {
       return 0;
@@ -182,7 +182,6 @@ final class Advice {
     return Math.exp(-x) / (x + fraction);
   }
 
-  /** What to expect. */
   List<Figure> expected() {
     double beta = beta();
     String b = Spans.number(beta);
@@ -270,7 +269,6 @@ final class Advice {
     return all;
   }
 
-  /** What to set. */
   List<Figure> recommended() {
     List<Figure> all = new ArrayList<>();
     add(
@@ -322,7 +320,6 @@ final class Advice {
         : "the smallest value, in steps of 0.5, at which callers see at most 1 % of expiries";
   }
 
-  /** What to think of besides. */
   List<String> remarks() {
     List<String> all = new ArrayList<>(notes);
     if (mode == Mode.ADOPTED && !isEarlyRefreshWorthIt()) {
@@ -372,7 +369,7 @@ final class Advice {
     all.add(new Figure(name, value, unit, shown, formula));
   }
 
-  /** For JSON: numbers in seconds, by names that stay. */
+  /** Returns the JSON report. Times are in seconds, and the field names are public API. */
   Map<String, Object> json() {
     Map<String, Object> given = new LinkedHashMap<>();
     given.put("mode", mode.text());

@@ -165,9 +165,6 @@ public final class AdviseCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object instead of text.")
   private boolean json;
 
-  /** Makes the command. */
-  public AdviseCommand() {}
-
   private PrintWriter out() {
     return requireNonNull(spec).commandLine().getOut();
   }

@@ -8,7 +8,7 @@ import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The kind of a cache, which decides the settings that it has. */
+/** The kind of cache, which determines the available settings. */
 enum Mode {
   /** Paddock's own cache. */
   NATIVE,

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A scrape of paddock-micrometer in Prometheus' text format, as far as advice needs it. */
+/** Extracts read counts and load times from a Prometheus scrape of Paddock's metrics. */
 final class PrometheusText {
   private static final String UPTIME = "process_uptime_seconds";
   private static final String BUCKETS = "paddock_load_seconds_bucket";
@@ -69,7 +69,7 @@ final class PrometheusText {
     samples.add(sample);
   }
 
-  /** The caches that have been read. */
+  /** Returns the names of the caches that have a read counter. */
   Set<String> caches() {
     Set<String> all = new TreeSet<>();
     for (Sample sample : samples) {
@@ -81,7 +81,7 @@ final class PrometheusText {
     return all;
   }
 
-  /** Only Paddock's own caches have a counter of stale reads. */
+  /** Infers the kind of cache: only Paddock's own caches count stale reads. */
   Mode mode(String cache) {
     return samples.stream()
             .filter(s -> s.name().equals(READS) && cache.equals(s.labels().get("cache")))
@@ -97,7 +97,7 @@ final class PrometheusText {
         .sum();
   }
 
-  /** For how long the process has been up, in seconds; NaN if the scrape does not say. */
+  /** Returns the process uptime in seconds, or NaN if the scrape lacks it. */
   double uptime() {
     List<Sample> all = samples.stream().filter(s -> s.name().equals(UPTIME)).toList();
     if (all.size() > 1) {
@@ -108,8 +108,8 @@ final class PrometheusText {
   }
 
   /**
-   * A quantile of the times of loads that brought a value, in seconds, as Prometheus' {@code
-   * histogram_quantile} has it: evenly spread within a bucket; NaN if there are none.
+   * Returns a quantile of the successful load times in seconds, or NaN if there were no such loads.
+   * Interpolates linearly within a bucket, like Prometheus's {@code histogram_quantile}.
    */
   double loadQuantile(String cache, double quantile) {
     NavigableMap<Double, Double> buckets = loadBuckets(cache);
@@ -131,7 +131,7 @@ final class PrometheusText {
     return from;
   }
 
-  /** Whether a quantile lies above the last bucket that has a bound, which is all that it gives. */
+  /** Returns whether the quantile exceeds the highest finite bucket, and so is underestimated. */
   boolean isBeyondBuckets(String cache, double quantile) {
     NavigableMap<Double, Double> buckets = loadBuckets(cache);
     Map.Entry<Double, Double> last = buckets.lowerEntry(Double.POSITIVE_INFINITY);

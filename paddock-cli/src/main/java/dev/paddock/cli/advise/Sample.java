@@ -25,7 +25,7 @@ record Sample(String name, Map<String, String> labels, double value) {
       Pattern.compile("\\G\\s*(\\w+|" + QUOTED + ")\\s*(?:=\\s*(" + QUOTED + ")\\s*)?(?:,|$)");
   private static final Pattern ESCAPE = Pattern.compile("\\\\([n\"\\\\])");
 
-  /** Parses a line; the message of an {@link IllegalArgumentException} continues "line N". */
+  /** Parses a line. The caller prefixes error messages with "line N". */
   static Sample parse(String text) {
     Matcher line = LINE.matcher(text);
     if (!line.matches()) {
@@ -42,7 +42,7 @@ record Sample(String name, Map<String, String> labels, double value) {
       if (label.group(2) != null) {
         labels.put(unquote(label.group(1)), unquote(label.group(2)));
       } else if (name == null) {
-        // A name with dots is quoted and stands inside the braces.
+        // A metric name that contains dots appears quoted inside the braces.
         name = unquote(label.group(1)).replace('.', '_');
       } else {
         throw malformed();

@@ -17,7 +17,7 @@ final class Spans implements ITypeConverter<Double> {
     return new dev.paddock.cli.tool.Spans().convert(text).toNanos() / 1e9;
   }
 
-  /** Writes one with about three digits. */
+  /** Formats a duration with about three significant digits. */
   static String text(double seconds) {
     if (seconds < 1) {
       return number(seconds * 1_000) + " ms";
@@ -28,14 +28,14 @@ final class Spans implements ITypeConverter<Double> {
     return seconds < 7_200 ? number(seconds / 60) + " min" : number(seconds / 3_600) + " h";
   }
 
-  /** Writes a rate, which is never rounded to none. */
+  /** Formats a rate without rounding small values to zero. */
   static String rate(double value) {
     return value >= 0.1
         ? number(value)
         : BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
   }
 
-  /** Writes a number with about three digits. */
+  /** Formats a number with about three significant digits. */
   static String number(double value) {
     double size = Math.abs(value);
     String form = size >= 100 || value == Math.rint(value) ? "%.0f" : size >= 10 ? "%.1f" : "%.2f";

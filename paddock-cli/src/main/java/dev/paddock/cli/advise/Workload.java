@@ -5,17 +5,15 @@
 package dev.paddock.cli.advise;
 
 /**
- * What is known of a key.
+ * The traffic and cache settings of one key. All times are in seconds.
  *
- * @param rate requests for it in a second, of all processes together
- * @param p50 how long half of its loads take at most, in seconds
- * @param p99 how long 99 of 100 loads take at most, in seconds
- * @param ttl for how long a value is fresh, in seconds
- * @param processes how many ask for it, each for the same share
- * @param maxWait for how long a caller waits for the load of another, in seconds
- * @param beta the factor of early refresh; 0 to let it be chosen
- * @param floor the shortest lease, in seconds
- * @param cap the longest lease, in seconds
+ * @param rate requests per second, spread evenly over all processes
+ * @param p50 the median load time
+ * @param p99 the 99th percentile of the load time
+ * @param maxWait how long a caller waits for another caller's load
+ * @param beta the early refresh factor, or 0 to have one recommended
+ * @param floor the minimum lease duration
+ * @param cap the maximum lease duration
  */
 record Workload(
     double rate,

@@ -3,9 +3,9 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * What to expect of a key and how to set its cache: {@link dev.paddock.cli.advise.AdviseCommand} is
- * the command, {@code Workload} what is known of the key, {@code Advice} the formulas, {@code
- * PrometheusText} reads a workload from a scrape, {@code Spans} reads and writes durations.
+ * Implements {@code paddock advise}, which estimates the cost of a key's expiry and recommends
+ * settings. {@code Workload} holds the input, which {@code PrometheusText} can read from a scrape,
+ * and {@code Advice} holds the formulas.
  */
 @NullMarked
 package dev.paddock.cli.advise;

@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock cache}. */
+/** Implements the {@code paddock cache} command. */
 @Command(
     name = "cache",
     description = {"Inspects, invalidates and watches cached values.", ""},
@@ -32,9 +32,6 @@ import picocli.CommandLine.Spec;
     subcommands = {CacheShowCommand.class, CacheInvalidateCommand.class, CacheWatchCommand.class})
 public final class CacheCommand implements Runnable {
   @Spec private @Nullable CommandSpec spec;
-
-  /** Makes the command. */
-  public CacheCommand() {}
 
   @Override
   public void run() {

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code paddock cache invalidate}. */
+/** Implements the {@code paddock cache invalidate} command. */
 @Command(
     name = "invalidate",
     description = {
@@ -51,7 +51,7 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class CacheInvalidateCommand implements Callable<Integer> {
-  /** How many keys are worth a look for a better answer. */
+  /** The number of keys to scan by default when the scan only serves to improve a message. */
   private static final long LOOK = 200_000;
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
@@ -128,25 +128,24 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print JSON instead of text")
   private boolean json;
 
-  /** What came of it. */
   enum Outcome {
     INVALIDATED,
     MADE_STALE,
-    /** Whether the cache looks at barriers is not known. */
+    /** An invalidation timestamp was set, but it is unknown whether the cache checks it. */
     BARRIER_RAISED,
-    /** It was done, and nothing is stored that it would concern. */
+    /** No value of Paddock's matched the request. */
     NOTHING_STORED,
-    /** Not all keys were looked at. */
+    /** The scan stopped at {@code --scan-keys} before it had seen every key. */
     PARTLY,
     DECLINED
   }
 
   /**
-   * As JSON.
+   * The JSON output.
    *
-   * @param cache its name, after the prefix
-   * @param deleted how many values were deleted one by one; null if that was not asked for
-   * @param text the same in plain words
+   * @param cache the cache name, including the prefix
+   * @param deleted the number of values deleted, or null without {@code --delete}
+   * @param text the message that is printed without {@code --json}
    */
   record Report(
       String cache,
@@ -155,9 +154,6 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       Outcome outcome,
       @Nullable Long deleted,
       String text) {}
-
-  /** Makes the command. */
-  CacheInvalidateCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

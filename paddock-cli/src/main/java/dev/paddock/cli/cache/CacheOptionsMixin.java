@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What the commands around caches have in common. */
+/** The options and error handling shared by the cache commands. */
 final class CacheOptionsMixin {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;
@@ -31,13 +31,14 @@ final class CacheOptionsMixin {
       description = "keyPrefix of the cache (default: none)")
   private String prefix = "";
 
-  /** Does something with the values. */
   @FunctionalInterface
   interface Work {
     int with(Values values, Screen screen) throws InterruptedException;
   }
 
-  /** Connects, works, and says what went wrong, if anything. */
+  /**
+   * Connects, runs the action and returns its exit code. Prints Redis errors instead of throwing.
+   */
   int run(Work work) throws InterruptedException {
     if (spec == null) {
       throw new IllegalStateException("no command line");

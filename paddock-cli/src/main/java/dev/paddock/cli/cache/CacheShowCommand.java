@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code paddock cache show}. */
+/** Implements the {@code paddock cache show} command. */
 @Command(
     name = "show",
     description = {
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class CacheShowCommand implements Callable<Integer> {
-  /** How many keys are worth a look for a hint. */
+  /** The number of keys to scan when looking for the reason why a value is missing. */
   private static final long LOOK = 50_000;
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
@@ -49,9 +49,6 @@ final class CacheShowCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "print JSON instead of text")
   private boolean json;
-
-  /** Makes the command. */
-  CacheShowCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code paddock cache watch}. */
+/** Implements the {@code paddock cache watch} command. */
 @Command(
     name = "watch",
     description = {
@@ -89,10 +89,7 @@ final class CacheWatchCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print a JSON object on each line")
   private boolean json;
 
-  /** Makes the command. */
-  CacheWatchCommand() {}
-
-  /** What happened, as JSON. */
+  /** One event of the JSON output. */
   record Line(String at, String what, String key, String text) {}
 
   @Override
@@ -138,7 +135,7 @@ final class CacheWatchCommand implements Callable<Integer> {
         try {
           ValueView next = watched == null ? null : values.view(space, watched);
           if (next == null) {
-            // Silence may as well be that of a server that is gone.
+            // An unreachable server also sends no notifications, so check that it responds.
             values.probe(space);
           }
           if (gone) {
@@ -166,11 +163,11 @@ final class CacheWatchCommand implements Callable<Integer> {
   }
 
   private static void offer(BlockingQueue<Line> told, String what, String key, String text) {
-    // Beyond so many nobody reads along any more.
+    // Drop events when the queue is full: nobody could read that many anyway.
     boolean unused = told.offer(new Line(Instant.now().toString(), what, key, text));
   }
 
-  /** Passes on what the product's messages tell. */
+  /** Queues the cache's pub/sub notifications for printing. */
   private record Changes(BlockingQueue<Line> told, @Nullable StoreKey watched)
       implements ChangeListener {
     @Override

@@ -34,17 +34,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** All that is stored of one cache, searched for by SCAN among the keys of each master. */
+/** Finds and deletes the values of one cache by running SCAN on each master. */
 final class KeySpace {
   private static final int BATCH = 1_000;
 
-  /** So many values without a tag say little less than all of them. */
+  /** Stop looking for a tagged value after this many untagged ones. */
   private static final int SAMPLE = 1_000;
 
-  /** So many keys that look like values with another prefix are looked into. */
+  /** The maximum number of keys to read when looking for the same cache under another prefix. */
   private static final int OTHERS = 20;
 
-  /** So many keys are shown before all are deleted. */
+  /** The number of example keys to show when asking for confirmation. */
   private static final int SHOWN = 5;
 
   private static final byte[] OURS = StoredForm.KEYS.getBytes(UTF_8);
@@ -57,13 +57,6 @@ final class KeySpace {
   private final String pattern;
   private final byte[] name;
 
-  /**
-   * Searches for nothing yet.
-   *
-   * @param timeout how long each batch may take
-   * @param prefix keyPrefix of the cache
-   * @param cache its name
-   */
   KeySpace(Masters masters, FillStore store, Duration timeout, String prefix, String cache) {
     this.masters = masters;
     this.store = store;
@@ -79,13 +72,13 @@ final class KeySpace {
   }
 
   /**
-   * What is stored of a cache.
+   * The result of sampling a cache's keys.
    *
-   * @param some whether there is a value of it
-   * @param tagged whether one has tags, so that the cache was built with tagLag
-   * @param complete whether all keys were looked at, or enough
-   * @param elsewhere the prefix of a cache of the same name; null if none was seen
-   * @param failure why nothing could be looked at; null if it could
+   * @param some whether any value was found
+   * @param tagged whether a value has tags, which proves that the cache uses tagLag
+   * @param complete whether the scan finished or saw enough values
+   * @param elsewhere another prefix under which this cache name was found, or null
+   * @param failure the error that stopped the scan, or null
    */
   record Found(
       boolean some,
@@ -93,7 +86,7 @@ final class KeySpace {
       boolean complete,
       @Nullable String elsewhere,
       @Nullable String failure) {
-    /** Why there may be nothing, in plain words. */
+    /** Suggests why no values were found. */
     String doubt(String cache) {
       return elsewhere == null
           ? "no value of such a cache is stored: check the name, and --prefix"
@@ -106,10 +99,8 @@ final class KeySpace {
   }
 
   /**
-   * Looks whether there are values, and what they tell of their cache.
-   *
-   * @param limit about how many keys of each master are looked at
-   * @return nothing known if that can't be asked, for it must not keep anybody from invalidating
+   * Samples about {@code limit} keys on each master. Returns Redis errors in the result, because a
+   * failed scan must not prevent an invalidation.
    */
   Found look(long limit, Screen screen) throws InterruptedException {
     try {
@@ -160,7 +151,7 @@ final class KeySpace {
     for (int i = 0; i + name.length <= key.length; i++) {
       if (startsWith(key, i, name)) {
         String before = new String(key, 0, i, UTF_8);
-        // What ends in a letter is a part of another cache's name.
+        // After a letter or digit, the match is just the end of another cache's name.
         boolean whole = i == 0 || !Character.isLetterOrDigit(before.charAt(before.length() - 1));
         return whole && !before.equals(prefix) ? before : null;
       }
@@ -168,7 +159,7 @@ final class KeySpace {
     return null;
   }
 
-  /** Values, counted, and the keys of the first few. */
+  /** Counts values and keeps the first few keys as examples. */
   static final class Tally {
     private final List<String> shown = new ArrayList<>();
     private long count;
@@ -190,14 +181,13 @@ final class KeySpace {
   }
 
   /**
-   * What would be deleted.
+   * The values that {@link #delete} would remove.
    *
-   * @param all the values
-   * @param withColons those that may as well be of a cache whose prefix is the name of this one
+   * @param withColons values that might belong to another cache, whose prefix is this cache's name
    */
   record Survey(Tally all, Tally withColons) {}
 
-  /** Counts the values, among about so many keys of each master, and changes nothing. */
+  /** Counts the cache's values among about {@code limit} keys on each master. */
   Survey survey(long limit, Screen screen) throws InterruptedException {
     Survey survey = new Survey(new Tally(), new Tally());
     for (StatefulRedisConnection<byte[], byte[]> master : masters.all()) {
@@ -221,20 +211,17 @@ final class KeySpace {
   }
 
   /**
-   * What was deleted.
+   * The result of {@link #delete}.
    *
-   * @param values how many values were there
-   * @param loads how many loads, or hold-offs, were ended without a value
-   * @param foreign how many keys were left alone, for no Paddock has written them
-   * @param complete whether all keys were looked at
+   * @param loads the number of loads or hold-offs canceled for keys that had no value
+   * @param foreign the number of keys skipped because Paddock did not write them
+   * @param complete whether every key was scanned
    */
   record Deleted(long values, long loads, long foreign, boolean complete) {}
 
   /**
-   * Invalidates each value, and each load under way, by the script of the product.
-   *
-   * @param limit about how many keys of each master are looked at
-   * @throws PaddockException if a master can't be asked; what was deleted until then is told
+   * Invalidates every value and in-flight load among about {@code limit} keys on each master. If
+   * Redis fails, prints the number deleted so far and rethrows the error.
    */
   Deleted delete(long limit, Screen screen) throws InterruptedException {
     long[] counts = new long[3];
@@ -243,8 +230,8 @@ final class KeySpace {
       for (StatefulRedisConnection<byte[], byte[]> master : masters.all()) {
         long began = RawCommands.timeMicros(master) / 1_000;
         complete &= delete(master, limit, Long.MAX_VALUE, counts, screen);
-        // A load of before may have stored its value behind the cursor, and be no load any more
-        // where the cursor came later. What has stayed from then on is seen by a second search.
+        // The first scan misses a load that finishes between the cursor passing its value's key and
+        // reaching its lease's key. A second scan finds the values of such loads.
         complete &= delete(master, limit, began, counts, screen);
       }
     } catch (PaddockException | RedisException e) {
@@ -296,7 +283,7 @@ final class KeySpace {
     return master.sync().exists(key.bytes()) > 0;
   }
 
-  /** The key whose lease record this is; null for another key of Paddock's own. */
+  /** Returns the value key that a fill lease key belongs to, or null for any other key. */
   private static byte @Nullable [] valueOf(byte[] key) {
     for (int i = OURS.length; i + 1 < key.length; i++) {
       if (key[i] == '}' && key[i + 1] == ':') {
@@ -307,7 +294,9 @@ final class KeySpace {
     return null;
   }
 
-  /** What the values begin with; null for each that is gone, or none of Paddock's. */
+  /**
+   * Reads the header of each value. An element is null if the value is missing or not Paddock's.
+   */
   private List<@Nullable ValueHead> heads(
       StatefulRedisConnection<byte[], byte[]> master, List<byte[]> keys)
       throws InterruptedException {
@@ -351,7 +340,7 @@ final class KeySpace {
         && Arrays.equals(key, from, from + start.length, start, 0, start.length);
   }
 
-  /** A search through the keys of one master. */
+  /** A SCAN cursor on one master. */
   private final class Scan {
     private final StatefulRedisConnection<byte[], byte[]> master;
     private final long limit;

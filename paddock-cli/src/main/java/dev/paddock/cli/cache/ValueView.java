@@ -20,18 +20,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of one value at one moment.
+ * A snapshot of a cached value, its fill lease and its tags.
  *
- * @param key the whole key, as text
- * @param reply what is stored
- * @param bytes the size of what is stored, header included
- * @param leftMillis how long Redis keeps it; -1 for ever
- * @param lease the lease record; null if there is none
- * @param leaseIsForeign whether something else is stored in its place
- * @param barriers where the barriers of its tags are, and that of all values under the empty name:
- *     milliseconds of the server's clock
- * @param markerVersions the current version of the cache's marker, then of each tag's
- * @param nowMillis the server's clock
+ * @param bytes the stored size, including the header
+ * @param leftMillis the remaining TTL, or -1 if the key has none
+ * @param leaseIsForeign whether the lease's key holds something other than a lease
+ * @param barriers the invalidation timestamp of each tag in server milliseconds; the empty tag
+ *     stands for the whole cache
+ * @param markerVersions the current version of the cache's marker, then of each tag's marker
+ * @param nowMillis the server's time
  */
 record ValueView(
     String key,
@@ -44,7 +41,7 @@ record ValueView(
     List<Long> markerVersions,
     long nowMillis) {
 
-  /** As JSON. */
+  /** The JSON output. */
   record Report(
       String key,
       State state,
@@ -94,7 +91,9 @@ record ValueView(
     };
   }
 
-  /** The tags whose barriers the value does not pass; empty text for the barrier of all values. */
+  /**
+   * Returns the tags that have invalidated the value. The empty tag means the cache was cleared.
+   */
   List<String> outdatedBy() {
     StoredEntry entry = entry();
     if (entry == null) {
@@ -112,7 +111,7 @@ record ValueView(
     return List.copyOf(names);
   }
 
-  /** How it is, in plain words, on one line. */
+  /** Describes the value's state in one line. */
   String summary() {
     StoredEntry entry = entry();
     if (entry == null) {
@@ -131,7 +130,7 @@ record ValueView(
         state() == State.FRESH
             ? "fresh for another " + span(soft - nowMillis)
             : "stale for " + span(nowMillis - soft);
-    // Only a cache with tagLag stores tags, and only such a one looks at barriers.
+    // Only caches with tagLag store tags and check invalidation timestamps.
     String caveat =
         entry.tags().isEmpty() ? " if that was built with tagLag; else it is still served" : "";
     return what
@@ -150,7 +149,7 @@ record ValueView(
     return "a lost marker of " + (tag.isEmpty() ? "the cache" : "its tag " + tag);
   }
 
-  /** Who loads, in plain words. */
+  /** Describes the fill lease in one line. */
   String leaseSummary() {
     if (leaseIsForeign) {
       return "something else is stored in place of the lease record; the next load replaces it";
@@ -195,7 +194,7 @@ record ValueView(
     return Spans.text(Duration.ofMillis(millis));
   }
 
-  /** What is the same as long as nothing happens but that time passes. */
+  /** Returns a string that changes when the value is written or removed, but not as it ages. */
   String identity() {
     StoredEntry entry = entry();
     return entry == null
@@ -209,7 +208,7 @@ record ValueView(
             + entry.seq();
   }
 
-  /** The same for the lease record; a renewal does not count. */
+  /** Returns a string that changes when the lease changes, except for renewals. */
   String leaseIdentity() {
     if (lease == null) {
       return leaseIsForeign ? "foreign" : "none";

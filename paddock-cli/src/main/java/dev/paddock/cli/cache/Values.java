@@ -35,7 +35,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The values of one address: by the store of the product, and by single servers. */
+/** Accesses cached values through Paddock's store, and their TTLs and leases directly in Redis. */
 final class Values implements AutoCloseable {
   private final Paddock paddock;
   private final FillStore store;
@@ -50,10 +50,10 @@ final class Values implements AutoCloseable {
   }
 
   /**
-   * Connects.
+   * Connects to Redis.
    *
-   * @throws PaddockException if Redis can't be used
-   * @throws IllegalArgumentException if the address can't be used for values
+   * @throws PaddockException if the connection fails
+   * @throws IllegalArgumentException if the address is a Redlock, which stores no values
    */
   static Values open(Address address, Duration timeout) {
     StoreFactory factory = address.caches();
@@ -73,7 +73,7 @@ final class Values implements AutoCloseable {
         paddock, requireNonNull(opened.get()), new Masters(address, timeout), timeout);
   }
 
-  /** What all keys of a cache begin with. */
+  /** Returns the common prefix of a cache's Redis keys. */
   static byte[] space(String prefix, String cache) {
     return (prefix + cache + ":").getBytes(UTF_8);
   }
@@ -86,7 +86,6 @@ final class Values implements AutoCloseable {
     return store;
   }
 
-  /** All that is stored of a cache. */
   KeySpace keys(String prefix, String cache) {
     return new KeySpace(masters, store, timeout, prefix, cache);
   }
@@ -95,12 +94,11 @@ final class Values implements AutoCloseable {
     masters.warnOfReplica(screen);
   }
 
-  /** Throws unless Redis answers; by a read, which takes no more rights than the cache has. */
+  /** Throws if Redis does not respond. Uses a read, so it needs no extra ACL permission. */
   void probe(byte[] space) throws InterruptedException {
     ReadReply unused = await("GET", store.read(BarrierRequest.keyOf(space, null)));
   }
 
-  /** Looks at a value. */
   ValueView view(byte[] space, StoreKey key) throws InterruptedException {
     ReadReply reply = await("GET", store.read(key));
     StatefulRedisConnection<byte[], byte[]> connection = masters.of(key.bytes());
@@ -111,7 +109,7 @@ final class Values implements AutoCloseable {
     try {
       record = connection.sync().get(StoredForm.fillLeaseKey(key));
     } catch (RedisCommandExecutionException e) {
-      // Of another type: it counts as no record.
+      // The key is not a string, so it holds no lease.
       foreign = true;
     }
     StoredForm.FillLease lease = record == null ? null : StoredForm.fillLease(record);
@@ -145,12 +143,15 @@ final class Values implements AutoCloseable {
     try {
       return connection.sync().strlen(key);
     } catch (RedisCommandExecutionException e) {
-      // Of another type.
+      // The key is not a string.
       return 0;
     }
   }
 
-  /** Adds a marker's timestamp if it was raised, and returns its version. */
+  /**
+   * Adds the tag's invalidation timestamp to the map, if it has one, and returns its marker's
+   * version.
+   */
   private long barrier(Map<String, Long> barriers, byte[] space, @Nullable String tag)
       throws InterruptedException {
     if (await("GET", store.read(BarrierRequest.keyOf(space, tag)))
@@ -176,7 +177,6 @@ final class Values implements AutoCloseable {
     }
   }
 
-  /** All of a text as bytes of a key. */
   static StoreKey key(byte[] space, String key) {
     return StoreKey.of(space, key.getBytes(UTF_8));
   }

@@ -1,7 +1,6 @@
 /**
- * {@code paddock cache}: {@link dev.paddock.cli.cache.CacheCommand} with {@code show}, {@code
- * invalidate} and {@code watch}. {@code Values} asks the store of the product and, for TTL, size
- * and lease record, the server; {@code ValueView} is what they said.
+ * Implements {@code paddock cache}. {@code Values} reads from Redis, {@code ValueView} formats one
+ * value, and {@code KeySpace} scans a whole cache.
  */
 @NullMarked
 package dev.paddock.cli.cache;

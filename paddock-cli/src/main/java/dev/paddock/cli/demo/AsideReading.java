@@ -42,7 +42,7 @@ final class AsideReading implements Reading {
     return aside(cell).get(key(cell), TIME_TO_LIVE, () -> source.load(cell));
   }
 
-  /** Redis removes an expired value. */
+  /** Deletes the key, because a cache-aside keeps no expired values. */
   @Override
   public void seedExpired(Cell cell, Leaderboard value) {
     invalidate(cell);

@@ -19,8 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recipes in use: read the cache, else load, then write the cache; with the locks that are
- * usually put around that. Each is written as it is usually found, mistakes included.
+ * Hand-written cache-aside and locking recipes, as they are commonly written, including their bugs.
  */
 abstract class CacheAside implements Reading {
   private static final long POLL_MILLIS = 40;
@@ -90,7 +89,7 @@ abstract class CacheAside implements Reading {
   }
 
   static void pause(long millis) throws InterruptedException {
-    // Spread, as callers that wait in step would all knock at once.
+    // Add jitter so that the waiting callers do not all poll at the same moment.
     TimeUnit.MICROSECONDS.sleep(
         ThreadLocalRandom.current().nextLong(millis * 500, millis * 1500 + 1));
   }
@@ -108,7 +107,7 @@ abstract class CacheAside implements Reading {
     redis.del(valueKey(cell));
   }
 
-  /** No protection. */
+  /** Loads on every miss. */
   static final class Unprotected extends CacheAside {
     Unprotected(RedisClusterCommands<String, String> redis, Source source, String prefix) {
       super(redis, source, prefix);
@@ -126,7 +125,7 @@ abstract class CacheAside implements Reading {
     }
   }
 
-  /** One load at a time in this process; others of this process wait for it. */
+  /** Shares one load among the callers in this process (single-flight). */
   static final class InProcess extends CacheAside {
     private final ConcurrentMap<String, CompletableFuture<Leaderboard>> flights =
         new ConcurrentHashMap<>();
@@ -147,7 +146,7 @@ abstract class CacheAside implements Reading {
         return other.get();
       }
       try {
-        // A flight may have ended between the read above and the start of this one.
+        // Another load may have finished since the read above.
         value = cached(cell);
         if (value == null) {
           source.mark(cell, MISS, null);
@@ -209,9 +208,9 @@ abstract class CacheAside implements Reading {
     }
   }
 
-  /** A lock taken by two commands: whoever looks between them takes it as well. */
+  /** Locks with EXISTS followed by SET. A caller that checks between the two also gets the lock. */
   static final class CheckThenSet extends CacheAside {
-    /** Stands for a garbage collection or a slow network between the two commands. */
+    /** Simulates a GC pause or a slow network between the two commands. */
     private static final long BETWEEN_MILLIS = 10;
 
     CheckThenSet(RedisClusterCommands<String, String> redis, Source source, String prefix) {
@@ -244,7 +243,7 @@ abstract class CacheAside implements Reading {
     }
   }
 
-  /** A lock whose time to live is set by a second command, which a dead process never sends. */
+  /** Locks with SETNX followed by EXPIRE. If the holder dies in between, the lock never expires. */
   static final class SetnxThenExpire extends CacheAside {
     private final Consumer<Report> reports;
 
@@ -287,16 +286,16 @@ abstract class CacheAside implements Reading {
   }
 
   /**
-   * A lock with a time to live that is shorter than the load. Here each caller wants a leaderboard
-   * of its own (of its region, say), and the lock is there to let the database run one aggregation
-   * at a time; so demand does not end with the first value.
+   * Uses a lock that expires before the load ends. Nothing is cached: every caller loads, and the
+   * lock is meant to limit the database to one query at a time.
    *
-   * <p>That, and loads that take uneven times, are what makes the way of releasing show. Released
-   * by token, a holder whose lock ran out changes nothing when it ends: locks are granted one per
-   * lease, so no more loads run at once than leases fit into the longest load, plus one. Released
-   * by DEL, such a holder deletes the lock of whoever holds it by then and lets in one more, who
-   * deletes the next one's in turn: the number of holders never goes down, and goes up by one
-   * whenever a lock gets to run out between two deletions.
+   * <p>Constant demand and varying load times reveal why the release method matters. With a token
+   * check, a late release has no effect. One lock is granted per lease duration, so concurrency is
+   * at most the longest load divided by the lease, plus one.
+   *
+   * <p>With a plain DEL, a late release deletes the next holder's lock and admits another caller,
+   * who later does the same. The number of holders never falls, and it grows whenever a lock
+   * expires between two deletions.
    */
   static final class Lock extends CacheAside {
 

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The callers of one run in one process: threads that all ask at the same instant. */
+/** The threads that read from the cache in one worker process during one round. */
 final class Callers {
   private final Order.Run run;
   private final Reading reading;
@@ -28,13 +28,11 @@ final class Callers {
   private final Queue<Report.Answer> answers = new ConcurrentLinkedQueue<>();
 
   /**
-   * Makes the callers of a run.
+   * Creates the callers.
    *
-   * @param run the run
-   * @param reading how they read
-   * @param reports takes {@link Report.AllAsked}
-   * @param marks takes what is only to be looked at
-   * @param whenDone takes all answers in the end
+   * @param reports receives {@link Report.AllAsked}
+   * @param marks receives events for the lab's timeline
+   * @param whenDone receives all results after the last caller has finished
    */
   Callers(
       Order.Run run,
@@ -57,7 +55,7 @@ final class Callers {
     }
   }
 
-  /** Lets each caller finish what it is at. */
+  /** Stops the callers after their current read. */
   void stop() {
     stopped.set(true);
   }
@@ -70,7 +68,7 @@ final class Callers {
         askSteadily(caller, run.steady());
       }
     } catch (InterruptedException e) {
-      // The worker is ending.
+      // The worker is shutting down.
       Thread.currentThread().interrupt();
     } finally {
       if (busy.decrementAndGet() == 0) {

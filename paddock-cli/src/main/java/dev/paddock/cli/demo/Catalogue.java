@@ -117,13 +117,7 @@ final class Catalogue {
     return ALL;
   }
 
-  /**
-   * Returns those that can be carried out.
-   *
-   * @param topology the arrangement of the demo's own servers; null if the servers are somebody
-   *     else's
-   * @return the experiments, in their order
-   */
+  /** Returns the experiments that support a topology. Null stands for a user-supplied Redis. */
   static List<Experiment> on(@Nullable Topology topology) {
     Set<Topology> needed = topology == null ? EnumSet.allOf(Topology.class) : EnumSet.of(topology);
     return ALL.stream().filter(each -> each.topologies().containsAll(needed)).toList();

@@ -5,17 +5,17 @@
 package dev.paddock.cli.demo;
 
 /**
- * The one key that an experiment is about, and the terms on which it is cached.
+ * The name and settings of the cache that an experiment reads.
  *
- * @param name unique for each repetition of each experiment; with Paddock the name of the cache
- * @param leaseMillis length of the lease, or of the lock
- * @param staleMillis how long a value is kept after it expired
- * @param coolDownMillis pause after a failed load
+ * @param name the cache name, unique to each run of each experiment
+ * @param leaseMillis the duration of the lease or lock
+ * @param staleMillis how long an expired value may still be served
+ * @param coolDownMillis the backoff after a failed load
  */
 record Cell(String name, long leaseMillis, long staleMillis, long coolDownMillis) {
-  /** The key inside the cache. */
+  /** The cache key that callers read. */
   static final String KEY = "world";
 
-  /** How long a loaded value is fresh: longer than any experiment takes. */
+  /** Long enough that no value expires during an experiment. */
   static final long TIME_TO_LIVE_MILLIS = 600_000;
 }

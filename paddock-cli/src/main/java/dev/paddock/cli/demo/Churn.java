@@ -10,10 +10,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Invalidations come faster than loads end: each load goes on until one has returned that began
- * after the load did.
- */
+/** An experiment in which every load is invalidated before it can finish. */
 final class Churn implements Experiment {
   private static final int LOADS_LONG = 10;
 

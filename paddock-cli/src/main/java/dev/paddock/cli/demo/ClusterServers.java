@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster, in which slots move and masters are replaced. */
+/** A Redis Cluster that supports slot migration and failover experiments. */
 final class ClusterServers implements OwnServers.WithStandIns, OwnServers.WithSlots {
   private final RedisClusterProcess cluster;
   private @Nullable String orphan;

@@ -136,7 +136,10 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
 
   private record Kill(int process, long deadMicros, ColdStartFigures.Permits permits) {}
 
-  /** While hanging loads use every permit, another load can only start on a returned one. */
+  /**
+   * Kills the process with the most permits and measures how soon they are reused. Blocked loads
+   * hold every permit, so each new load proves that one was freed.
+   */
   private static Kill kill(Stage stage, Cell cell, Round round) throws InterruptedException {
     stage.awaitBegin(cell, LIMIT);
     round.awaitAllAsked();
@@ -158,7 +161,10 @@ record ColdStart(Variant variant, @Nullable Integer processes) implements Experi
     return new Kill(victim, deadMicros, new ColdStartFigures.Permits(permits, millis));
   }
 
-  /** Judges what must hold on any machine. A missed timing target is only reported. */
+  /**
+   * Checks the conditions that must hold on any machine. A missed timing target does not fail the
+   * run.
+   */
   Verdict judge(List<Load> loads, int unanswered, ColdStartFigures figures) {
     int most = Measures.mostAtOnce(loads);
     boolean met =

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cold start measures besides the usual columns; the components are JSON properties.
+ * The extra results of a cold-start experiment. The components are JSON properties.
  *
  * @param loadsPerSecond from the start of the first load to the end of the last
  * @param throughputPercent the same, as a percentage of what the limit allows
@@ -30,7 +30,10 @@ record ColdStartFigures(
   static final long ALLOWED_PER_SECOND = ColdStart.LIMIT * 1000 / ColdStart.LOAD_MILLIS;
   private static final int TARGET_PERCENT = 80;
 
-  /** After the lease, a survivor still needs a round trip to Redis to start its load. */
+  /**
+   * The time allowed for a surviving process to take over an expired permit, which needs a round
+   * trip.
+   */
   private static final long HANDOVER_MILLIS = 100;
 
   static final String THROUGHPUT_TARGET =
@@ -66,7 +69,10 @@ record ColdStartFigures(
     return new ColdStartFigures(perSecond, percent, leastShare(loads, processes), killed, missed);
   }
 
-  /** All processes finish in the end, so starvation shows only until the first one does. */
+  /**
+   * Returns the least-served process's loads as a percentage of an equal share. Counts only until
+   * the first process finishes, because the others always catch up after that.
+   */
   private static long leastShare(List<Load> loads, int processes) {
     Collection<List<Load>> byProcess =
         loads.stream().collect(Collectors.groupingBy(Load::process)).values();

@@ -22,18 +22,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the commands that name a key of the demo, by MONITOR on each server that takes commands,
- * so that a killed process is counted too and other users of the same Redis are not. What scripts
- * do inside Redis is left out: it costs no round trip. So is what servers send each other.
+ * Counts the commands on the demo's keys by running MONITOR on each server. This includes the
+ * commands of killed processes and excludes other users of the same Redis. Commands inside scripts
+ * and between servers are ignored, because they cost the client no round trip.
  */
 final class CommandMeter implements AutoCloseable {
   private static final long CATCH_UP_SECONDS = 10;
 
-  /** What a line holds before the arguments: time, database, client, command. */
+  /** Matches a MONITOR line and captures the client and the command. */
   private static final Pattern LINE =
       Pattern.compile("[0-9.]+ \\[\\d+ (\\S+)\\] \"([^\"]*)\".*", Pattern.DOTALL);
 
-  /** How keys move between the masters of a cluster: one tells the other. */
+  /** The commands that move keys between cluster masters. */
   private static final Set<String> MOVES = Set.of("MIGRATE", "RESTORE", "RESTORE-ASKING");
 
   private final Redis redis;
@@ -44,12 +44,12 @@ final class CommandMeter implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
-  // Under the lock.
+  // Guarded by lock.
   private final Map<String, Watched> servers = new TreeMap<>();
   private long count;
   private long marks;
 
-  /** A server that is listened to, and how far. */
+  /** A monitored server and the last sync marker seen in its output. */
   private static final class Watched {
     final Monitor monitor;
     long marksSeen;
@@ -68,14 +68,11 @@ final class CommandMeter implements AutoCloseable {
   }
 
   /**
-   * Begins to listen.
+   * Starts monitoring.
    *
-   * @param redis where Redis is
-   * @param withReplicas whether replicas may become masters while commands are counted
-   * @param prefix what the keys begin with
-   * @return the meter
-   * @throws DemoException if a server can't be reached or refuses
-   * @throws RedisException if it is not known which servers there are
+   * @param withReplicas whether to monitor replicas too, in case one is promoted
+   * @throws DemoException if a server is unreachable or rejects MONITOR
+   * @throws RedisException if the topology cannot be read
    */
   static CommandMeter open(Redis redis, boolean withReplicas, String prefix) {
     CommandMeter meter = new CommandMeter(redis, withReplicas, prefix);
@@ -88,7 +85,7 @@ final class CommandMeter implements AutoCloseable {
     }
   }
 
-  /** Listens to those servers that are there now. */
+  /** Updates the set of monitored servers to match the current topology. */
   private void listen() {
     List<RedisURI> wanted = redis.servers(withReplicas);
     Set<String> addresses = wanted.stream().map(Monitor::address).collect(Collectors.toSet());
@@ -162,12 +159,10 @@ final class CommandMeter implements AutoCloseable {
   }
 
   /**
-   * Tells whether a line of MONITOR is a command that a process of the demo sent for an experiment.
+   * Returns whether a MONITOR line is a command that an experiment sent.
    *
-   * @param line like {@code 1700000000.123456 [0 127.0.0.1:5555] "GET" "key"}
-   * @param prefix what the keys begin with
-   * @param servers where the servers listen: a replica shows what its master tells it
-   * @return true if so
+   * @param line for example, {@code 1700000000.123456 [0 127.0.0.1:5555] "GET" "key"}
+   * @param servers the servers' own addresses, used to ignore replicated commands
    */
   static boolean counts(String line, String prefix, Set<String> servers) {
     if (!line.contains(prefix) || line.contains(prefix + StallMeter.NAME + ":")) {
@@ -193,13 +188,7 @@ final class CommandMeter implements AutoCloseable {
     }
   }
 
-  /**
-   * Counts from here.
-   *
-   * @throws DemoException if a server can't be listened to
-   * @throws RedisException if it is not known which servers there are
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Reconnects if necessary and resets the count. */
   void begin() throws InterruptedException {
     listen();
     refuseLoss(catchUp());
@@ -211,26 +200,15 @@ final class CommandMeter implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the count.
-   *
-   * @return commands since {@link #begin()}
-   * @throws DemoException if a server's commands were not all seen
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Returns the number of commands since {@link #begin()}. Throws if some may have been missed. */
   long end() throws InterruptedException {
     refuseLoss(catchUp());
     return count();
   }
 
   /**
-   * Returns the count, although a server was killed: what that one got is counted up to its end.
-   *
-   * @param killed host and port of the server
-   * @return commands since {@link #begin()}; null if those of another server were not all seen: one
-   *     that Sentinels make the primary closes all connections
-   * @throws DemoException if a server does not say what it is sent
-   * @throws InterruptedException if the thread was interrupted
+   * Like {@link #end()}, but tolerates the loss of the killed server (host:port). Returns null if
+   * another server also disconnected, which happens when Sentinel promotes it.
    */
   @Nullable Long endWithout(String killed) throws InterruptedException {
     return Set.of(killed).containsAll(catchUp()) ? count() : null;
@@ -252,7 +230,7 @@ final class CommandMeter implements AutoCloseable {
     }
   }
 
-  /** Waits for all that the servers have done, and returns which of them were lost. */
+  /** Waits for all pending MONITOR output, and returns the servers that have disconnected. */
   private Set<String> catchUp() throws InterruptedException {
     Map<String, Watched> all;
     long mark;
@@ -304,7 +282,7 @@ final class CommandMeter implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    // Not under the lock: closing waits for the thread that tells of the loss of a connection.
+    // Close outside the lock: closing waits for the disconnect callback, which takes the lock.
     all.forEach(each -> each.monitor.close());
   }
 

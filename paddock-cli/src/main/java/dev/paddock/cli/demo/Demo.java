@@ -20,14 +20,14 @@ import java.util.Locale;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Runs experiments, one after another, and cleans up whatever happens, Ctrl-C included. */
+/** Runs experiments in sequence and always cleans up, even after Ctrl-C. */
 final class Demo implements AutoCloseable {
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
 
-  /** The mark of the begin of a run: what was marked before it does not count. */
+  /** The timeline event that starts a run. The lab discards earlier events. */
   static final String BEGUN = "Begun";
 
-  /** How often a run is done at most, see {@link #runUnlessStalled}. */
+  /** The maximum number of attempts in {@link #runUnlessStalled}. */
   private static final int RUNS_MAX = 5;
 
   private volatile Settings settings;
@@ -45,34 +45,18 @@ final class Demo implements AutoCloseable {
   private volatile @Nullable Fleet toKill;
   private List<WarmUp> warmUps = List.of();
 
-  /** Keeps the names of cells of one run apart from those of another. */
+  /** Counts runs, to give each a unique cache name. */
   private int runs;
 
-  /**
-   * Starts servers, unless there are some, and connects.
-   *
-   * @param settings the sizes
-   * @param limit an experiment that takes longer is given up, as not met
-   * @param progress where to tell what goes on
-   * @throws DemoException if Redis can't be started
-   * @throws dev.paddock.StoreException if Redis can't be used
-   * @throws RedisException if it can't be used any more
-   */
   Demo(Settings settings, Duration limit, PrintStream progress) {
     this(settings, limit, progress, new Journal(), false);
   }
 
   /**
-   * Starts servers, unless there are some, and connects.
+   * Connects to Redis, first starting it unless the user supplied a URI.
    *
-   * @param settings the sizes
-   * @param limit an experiment that takes longer is given up, as not met
-   * @param progress where to tell what goes on
-   * @param journal takes the reports, and may be watched
-   * @param clock whether the clock of the one server that is started has to be one that can move
-   * @throws DemoException if Redis can't be started
-   * @throws dev.paddock.StoreException if Redis can't be used
-   * @throws RedisException if it can't be used any more
+   * @param limit the time after which an experiment is aborted and fails
+   * @param clock whether to start a server with an adjustable clock
    */
   Demo(Settings settings, Duration limit, PrintStream progress, Journal journal, boolean clock) {
     this.settings = settings;
@@ -136,11 +120,7 @@ final class Demo implements AutoCloseable {
     }
   }
 
-  /**
-   * Says what was found.
-   *
-   * @return the version, and the arrangement unless it is one server
-   */
+  /** Returns the Redis version, followed by the topology unless it is a single server. */
   String redisVersion() {
     String arrangement =
         servers != null
@@ -153,15 +133,7 @@ final class Demo implements AutoCloseable {
     return redis.version() + (arrangement.isEmpty() ? "" : " (" + arrangement + ")");
   }
 
-  /**
-   * Runs one experiment on the servers and processes that are there, as far as there are enough.
-   *
-   * @param experiment which one
-   * @param sizes the sizes; with the servers of those before
-   * @return what came of it
-   * @throws IOException if a process can't be started
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Runs one experiment, reusing the servers and workers. The topology must not change. */
   Row run(Experiment experiment, Settings sizes) throws IOException, InterruptedException {
     resize(experiment.sizes(sizes));
     runs++;
@@ -174,14 +146,6 @@ final class Demo implements AutoCloseable {
     fleet.shrink(sizes.processes());
   }
 
-  /**
-   * Runs experiments.
-   *
-   * @param experiments which ones
-   * @return what came of each
-   * @throws IOException if a process can't be started
-   * @throws InterruptedException if the thread was interrupted
-   */
   List<Row> run(List<Experiment> experiments) throws IOException, InterruptedException {
     List<Row> rows = new ArrayList<>();
     Settings given = settings;
@@ -227,7 +191,10 @@ final class Demo implements AutoCloseable {
     return row(experiment, shown, met);
   }
 
-  /** Of repeated runs, the first failure is shown, else the first missed target, else the last. */
+  /**
+   * Ranks repeated runs so that the report shows the first failure, or else the first missed
+   * target, or else the last run.
+   */
   private static int severity(Finding finding) {
     ColdStartFigures figures = finding.coldStart();
     return !finding.verdict().met() ? 2 : figures != null && figures.missedTarget() != null ? 1 : 0;
@@ -260,9 +227,9 @@ final class Demo implements AutoCloseable {
   }
 
   /**
-   * A process that can't get through to Redis for long enough loses its lease, and rightly so; and
-   * callers that ask late find what others have loaded. A run in which that may have been the
-   * reason says nothing and is done again.
+   * Runs an experiment, and retries it if a stall may have caused it to fail. A stalled process
+   * rightly loses its lease, and late callers find the value already loaded, so such a run proves
+   * nothing.
    */
   private Finding runUnlessStalled(Experiment experiment, int repetition)
       throws IOException, InterruptedException {
@@ -302,7 +269,7 @@ final class Demo implements AutoCloseable {
       if (Thread.interrupted() || Shutdown.comesSoon()) {
         throw new InterruptedException("the demo is shutting down");
       }
-      // What the processes are at now is not known.
+      // The workers are in an unknown state, so replace them.
       fleet.destroy();
       return Finding.none(String.valueOf(e.getMessage()));
     }
@@ -328,7 +295,7 @@ final class Demo implements AutoCloseable {
   }
 
   private void removeKeys() {
-    // Leases have names of another shape that end with the name of the key they are for.
+    // Lease and permit keys start with "pdk:", so they need their own patterns.
     for (String pattern :
         List.of(prefix + "*", "pdk:*:" + prefix + "*", "pdk:limit:{" + prefix + "*")) {
       ScanIterator<String> keys =
@@ -342,21 +309,21 @@ final class Demo implements AutoCloseable {
   @Override
   public void close() {
     if (Shutdown.isUnderWay()) {
-      // All that is left to do is done by the hook.
+      // The shutdown hook does the cleanup.
       return;
     }
     closeAll();
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException e) {
-      // The JVM is ending, and the hook has run or runs.
+      // Shutdown has begun, so the hook can no longer be removed.
       return;
     }
   }
 
   /**
-   * Nobody waits for the workers' farewell then. A Redis that was started here has a hook of its
-   * own and is perhaps gone already; with it, all that would be left to clean up.
+   * Kills the workers at JVM shutdown. Only a user-supplied Redis needs further cleanup, because
+   * the demo's own servers have their own shutdown hooks.
    */
   private void closeAtExit() {
     Fleet workers = toKill;

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock demo}. */
+/** Implements the {@code paddock demo} command. */
 @Command(
     name = "demo",
     description = {
@@ -69,10 +69,10 @@ public final class DemoCommand implements Callable<Integer> {
   private static final int MIN_CALLERS = 5;
   private static final List<Integer> COLD_START_FLEETS = List.of(4, 8);
 
-  /** What an experiment takes besides loads, on a machine that is very busy. */
+  /** The time allowed for everything but loads, enough for a very busy machine. */
   private static final Duration BESIDES_LOADS = Duration.ofSeconds(60);
 
-  /** More than the time of any experiment, in loads one after another. */
+  /** No experiment takes as long as this many consecutive loads. */
   private static final int LOADS_LONG = 30;
 
   @Spec private @Nullable CommandSpec spec;
@@ -162,9 +162,6 @@ public final class DemoCommand implements Callable<Integer> {
       description = "describe each experiment, with its expected and observed result")
   private boolean verbose;
 
-  /** Makes the command. */
-  public DemoCommand() {}
-
   @Override
   public Integer call() {
     Settings settings = settings();
@@ -173,7 +170,7 @@ public final class DemoCommand implements Callable<Integer> {
     return run(settings, experiments, limit(settings), json, verbose, System.out, System.err);
   }
 
-  /** Who names Sentinels or a cluster may look for the experiments that are about them. */
+  /** Lists the fault experiments that are skipped on a user-supplied Sentinel group or cluster. */
   private void tellWhatIsLeftOut() {
     if (redis == null || !only.isEmpty() || !RedisAddress.isOfSeveral(redis)) {
       return;
@@ -186,28 +183,12 @@ public final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns after which time an experiment is given up.
-   *
-   * @param settings the sizes
-   * @return longer than any experiment should take
-   */
+  /** Returns the time after which an experiment is aborted. */
   static Duration limit(Settings settings) {
     return BESIDES_LOADS.plusMillis(LOADS_LONG * settings.loadMillis());
   }
 
-  /**
-   * Runs experiments and prints what came of them.
-   *
-   * @param settings the sizes
-   * @param experiments which ones
-   * @param limit an experiment that takes longer is given up
-   * @param json whether to print JSON
-   * @param verbose whether the table includes details
-   * @param out takes the table or the JSON
-   * @param progress takes everything else
-   * @return the exit code
-   */
+  /** Runs the experiments, prints the report to {@code out}, and returns the exit code. */
   static int run(
       Settings settings,
       List<Experiment> experiments,
@@ -228,7 +209,7 @@ public final class DemoCommand implements Callable<Integer> {
     } catch (StoreException | RedisException e) {
       return giveUp(progress, "Redis can't be used: " + e.getMessage());
     } catch (InterruptedException e) {
-      // Ctrl-C: the cleaning up goes on elsewhere.
+      // After Ctrl-C, the shutdown hook cleans up.
       Thread.currentThread().interrupt();
       return 1;
     } catch (DemoException | IOException e) {
@@ -244,12 +225,7 @@ public final class DemoCommand implements Callable<Integer> {
     return 1;
   }
 
-  /**
-   * Checks the options.
-   *
-   * @return the sizes
-   * @throws ParameterException if one is wrong
-   */
+  /** Validates the options and converts them to settings. */
   Settings settings() {
     int processCount = number("--processes", processes, 2, 8);
     int callerCount = number("--callers", callers, MIN_CALLERS, 200);
@@ -293,12 +269,7 @@ public final class DemoCommand implements Callable<Integer> {
     return found;
   }
 
-  /**
-   * Checks which experiments were chosen.
-   *
-   * @return the experiments, in the order of the catalogue
-   * @throws ParameterException if there is none of that name
-   */
+  /** Validates {@code --only} and returns the selected experiments in catalog order. */
   List<Experiment> experiments() {
     List<String> names = only.stream().map(String::strip).toList();
     for (String name : names) {
@@ -351,7 +322,7 @@ public final class DemoCommand implements Callable<Integer> {
         return value;
       }
     } catch (NumberFormatException e) {
-      // Said below, as for a number out of range.
+      // Reported below, like a number that is out of range.
     }
     throw refused(
         option + ": must be a whole number from " + min + " to " + max + ", is \"" + text + "\"");
@@ -398,7 +369,6 @@ public final class DemoCommand implements Callable<Integer> {
     return new ParameterException(spec.commandLine(), message);
   }
 
-  /** The names, for the help. */
   static final class Topologies implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -410,7 +380,6 @@ public final class DemoCommand implements Callable<Integer> {
   static final class ExperimentNames extends ArrayList<String> {
     private static final long serialVersionUID = 1;
 
-    /** Makes the list. */
     ExperimentNames() {
       super(Catalogue.names());
     }

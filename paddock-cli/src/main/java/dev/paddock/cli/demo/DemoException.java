@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
-/** An experiment could not be carried out: something did not happen in time, or broke. */
+/** Thrown when an experiment cannot finish because a step failed or timed out. */
 final class DemoException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

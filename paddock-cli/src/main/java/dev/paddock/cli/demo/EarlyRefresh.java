@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A hot key passes several expiries.
+ * An experiment that reads a hot key for several TTLs.
  *
  * @param control whether early refresh is off
  */

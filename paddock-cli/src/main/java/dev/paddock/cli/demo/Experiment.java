@@ -9,69 +9,46 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** One experiment: what is expected, how it is carried out, what came of it. */
+/** A demo scenario with an expected outcome. */
 interface Experiment {
-  /**
-   * Returns its name.
-   *
-   * @return lower case, with hyphens
-   */
+  /** Returns the name used in {@code --only}, in lowercase with hyphens. */
   String name();
 
-  /**
-   * Says what is done, for the table and the progress.
-   *
-   * @return half a sentence
-   */
+  /** Returns a short phrase that describes the experiment. */
   String summary();
 
-  /**
-   * Says what should come of it.
-   *
-   * @param settings the sizes
-   * @return in words and numbers
-   */
+  /** Describes the expected outcome. */
   String expected(Settings settings);
 
   /**
-   * Returns on which of the demo's own servers it can be carried out. On those of somebody else, to
-   * which no harm may be done, it is if it can be on all of these.
-   *
-   * @return the topologies
+   * Returns the supported topologies. Only experiments that support all of them run on a
+   * user-supplied Redis, where the demo must not inject faults.
    */
   default Set<Topology> topologies() {
     return EnumSet.allOf(Topology.class);
   }
 
-  /**
-   * Returns how its callers read.
-   *
-   * @return all the ways that occur
-   */
+  /** Returns every read strategy that the experiment uses. */
   Set<Strategy> strategies();
 
   /**
-   * Carries it out once.
+   * Runs the experiment once.
    *
-   * @param stage the processes and Redis
-   * @return what came of it
-   * @throws DemoException if something did not happen in time, or broke
-   * @throws IOException if a process can't be reached
-   * @throws InterruptedException if the thread was interrupted
+   * @throws DemoException if a step fails or times out
    */
   Finding run(Stage stage) throws IOException, InterruptedException;
 
-  /** Returns whether it ignores the chosen callers, load time and lease. */
+  /** Returns whether the experiment ignores the chosen callers, load time and lease. */
   default boolean hasFixedSizes() {
     return false;
   }
 
-  /** Returns whether the demo runs it, given the names in {@code --only}. */
+  /** Returns whether the demo runs this experiment, given the names in {@code --only}. */
   default boolean isSelectedBy(List<String> names) {
     return names.isEmpty() || names.contains(name());
   }
 
-  /** Returns the sizes that it runs with, given those that the user chose. */
+  /** Adapts the user's settings to this experiment. */
   default Settings sizes(Settings given) {
     return limitsSource() ? given : given.withUnlimitedSource();
   }

@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The aggregation fails for a while: once with no value at hand, once with a stale one. */
+/**
+ * An experiment in which loads fail for a while, first with an empty cache and then with a stale
+ * value.
+ */
 final class FailingSource implements Experiment {
   private static final long COOL_DOWN_MILLIS = 500;
   private static final int FAILED_LOADS = 3;
@@ -62,7 +65,7 @@ final class FailingSource implements Experiment {
     stage.awaitEnd(warm, stage.loads(warm).get(FAILED_LOADS - 1).version());
     stage.loadsAreUsual();
     awaitCoolDown();
-    // The first to ask gets the stale value once more and sets off the refresh.
+    // The first caller still gets the stale value, and triggers the refresh.
     stage.askOnce(Strategy.PADDOCK_STALE, warm).await();
     stage.awaitFills(warm, 1);
     Round.Result fresh = stage.askOnce(Strategy.PADDOCK_STALE, warm).await();
@@ -96,7 +99,7 @@ final class FailingSource implements Experiment {
             COOL_DOWN_MILLIS));
   }
 
-  /** Twice as long as it lasts, since it begins only when the failure has reached Redis. */
+  /** Sleeps for twice the failure backoff, which starts only when the failure reaches Redis. */
   private static void awaitCoolDown() throws InterruptedException {
     TimeUnit.MILLISECONDS.sleep(2 * COOL_DOWN_MILLIS);
   }

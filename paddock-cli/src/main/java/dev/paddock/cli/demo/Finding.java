@@ -9,17 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of one run of an experiment.
+ * The result of one run of an experiment.
  *
- * @param loads how many loads began
- * @param mostAtOnce how many of them ran at once at most
- * @param staleAnswers how many callers got a value that was no longer right
- * @param waits how long callers waited
- * @param redisCommands how many commands the processes sent to Redis; null if that is not known
- * @param longestStallMillis for how long a process was held up at worst: could not get through to
- *     Redis or, where that decides, had callers that asked late
- * @param verdict whether it is as expected
- * @param coldStart the figures of a cold start; null in other experiments
+ * @param staleAnswers the number of reads that returned an outdated value
+ * @param redisCommands the number of commands that the workers sent, or null if unknown
+ * @param longestStallMillis the longest time that a worker could not reach Redis or, where it
+ *     matters, started its reads late
+ * @param coldStart null except in cold-start experiments
  */
 record Finding(
     int loads,
@@ -31,18 +27,6 @@ record Finding(
     Verdict verdict,
     @Nullable ColdStartFigures coldStart) {
 
-  /**
-   * Puts a finding together.
-   *
-   * @param loads the loads
-   * @param answers what callers got
-   * @param staleAnswers how many callers got a value that was no longer right
-   * @param redisCommands how many commands the processes sent; null if unknown
-   * @param longestStallMillis for how long a process was held up at worst: could not get through to
-   *     Redis or, where that decides, had callers that asked late
-   * @param verdict whether it is as expected
-   * @return the finding
-   */
   static Finding of(
       List<Load> loads,
       Collection<Report.Answer> answers,
@@ -61,22 +45,12 @@ record Finding(
         null);
   }
 
-  /**
-   * Makes the finding of a run that was given up.
-   *
-   * @param why what went wrong
-   * @return a finding that is not as expected
-   */
+  /** Returns the failed result of an aborted run. */
   static Finding none(String why) {
     return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, new Verdict(false, why), null);
   }
 
-  /**
-   * Adds to what was seen.
-   *
-   * @param remark what there is to say about the run itself
-   * @return the same, with that in the verdict
-   */
+  /** Returns a copy with a remark appended to the verdict. */
   Finding with(String remark) {
     return new Finding(
         loads,
@@ -89,7 +63,6 @@ record Finding(
         coldStart);
   }
 
-  /** Adds the figures of a cold start. */
   Finding with(ColdStartFigures figures) {
     return new Finding(
         loads,

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** The worker processes. Kept for all experiments; one that was killed is replaced. */
+/** The worker processes. They are reused across experiments, and replaced when killed. */
 final class Fleet implements AutoCloseable {
   private final Journal journal;
   private final PrintStream complaints;
@@ -22,15 +22,6 @@ final class Fleet implements AutoCloseable {
   private final ReentrantLock starting = new ReentrantLock();
   private boolean killed;
 
-  /**
-   * Makes an empty fleet.
-   *
-   * @param journal takes the reports
-   * @param complaints takes what the processes print besides
-   * @param redisUri where Redis is
-   * @param prefix what all keys begin with
-   * @param redisPids which processes to stop if this one dies
-   */
   Fleet(
       Journal journal,
       PrintStream complaints,
@@ -45,13 +36,8 @@ final class Fleet implements AutoCloseable {
   }
 
   /**
-   * Starts what is missing and waits until all take orders.
-   *
-   * @param processes how many there are to be
-   * @return the processes that were started
-   * @throws DemoException if the fleet was killed
-   * @throws IOException if a process can't be started
-   * @throws InterruptedException if the thread was interrupted
+   * Starts workers until {@code processes} are alive, waits until they are ready, and returns the
+   * new ones.
    */
   List<WorkerProcess> fill(int processes) throws IOException, InterruptedException {
     List<WorkerProcess> started = new ArrayList<>();
@@ -92,11 +78,7 @@ final class Fleet implements AutoCloseable {
     }
   }
 
-  /**
-   * Says which servers there are now.
-   *
-   * @param pids which processes to stop if this one dies, in place of those before
-   */
+  /** Sends the workers the current server PIDs, which they kill if the coordinator dies. */
   void serversAre(List<Long> pids) {
     redisPids = pids;
     workers().stream()
@@ -112,11 +94,7 @@ final class Fleet implements AutoCloseable {
     return workers.get(number);
   }
 
-  /**
-   * Ends those that are too many.
-   *
-   * @param processes how many there may be
-   */
+  /** Stops workers until at most {@code processes} remain. */
   void shrink(int processes) {
     List<WorkerProcess> all = workers();
     if (processes < all.size()) {
@@ -127,13 +105,13 @@ final class Fleet implements AutoCloseable {
     }
   }
 
-  /** Ends all processes, of which nothing is expected any more. */
+  /** Kills all workers without waiting for them. */
   void destroy() {
     workers().forEach(WorkerProcess::destroy);
     workers.clear();
   }
 
-  /** Ends all processes at once, returns when they have ended, and lets no other start. */
+  /** Kills all workers, waits for them to exit, and prevents new ones from starting. */
   void kill() {
     starting.lock();
     try {

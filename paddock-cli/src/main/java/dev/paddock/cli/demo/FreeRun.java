@@ -16,36 +16,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of one's own choice: any way to read under any one fault. All are held to the same
- * yardstick, what one would wish for: one load, or one more where the fault costs one; an answer
- * for each caller that is left; none that is older than an invalidation allows. The recipes that do
- * not come up to it are not broken here; they never promised it.
+ * A user-defined experiment that combines any read strategy with one fault.
  *
- * @param strategy how callers read
- * @param fault what happens in mid-load
+ * <p>Every strategy must meet the same ideal: one load plus any that the fault makes necessary, an
+ * answer for every surviving caller, and no invalidated values. Some hand-written recipes fail
+ * because they never promised that much.
  */
 record FreeRun(Strategy strategy, Fault fault) implements Experiment {
   static final String NAME = "free";
 
-  /** Longer than a waiter takes to notice that a lease is over. */
+  /** Enough time for a waiter to notice that a lease has expired. */
   private static final long NOTICE_MILLIS = 300;
 
   private static final Duration JUMP = Duration.ofSeconds(20);
   private static final String TIMED_OUT = "dev.paddock.FillTimeoutException";
 
-  /** What happens while the first load runs. */
+  /** The fault to inject during the first load. */
   enum Fault {
-    /** Nothing. */
     NONE,
-    /** The process that loads is killed. */
+    /** Kills the loading process. */
     KILL,
-    /** The process that loads is stopped for longer than two leases. */
+    /** Pauses the loading process for more than two lease durations. */
     PAUSE,
     /** The value is invalidated by another process. */
     INVALIDATE,
-    /** The server that takes writes of the key is killed, and replaced. */
+    /** Kills the key's primary and waits for a replica to be promoted. */
     FAILOVER,
-    /** The server's clock jumps ahead, and back in the end. */
+    /** Moves the server's clock forward, and later back. */
     CLOCK_JUMP;
 
     String option() {
@@ -188,7 +185,9 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
     }
   }
 
-  /** By its own word, so that a jump that did not take place is not shown as one. */
+  /**
+   * Describes the clock offset that the server itself reports, so that a failed jump is visible.
+   */
   private static String ahead(Stage stage) {
     long seconds = Long.parseLong(stage.redis().time().get(0));
     return "now " + (seconds - TimeUnit.MICROSECONDS.toSeconds(WallClock.micros())) + " s ahead";
@@ -208,7 +207,7 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
     Round.Result result = round.await();
     List<Report.Answer> answers = new ArrayList<>(result.answers());
     if (strategy == Strategy.PADDOCK_STALE && fault == Fault.KILL) {
-      // With a stale value at hand nobody asks for the lease while the dead holder has it.
+      // Callers get the stale value, and none can refresh it until the dead holder's lease expires.
       pause(settings.leaseMillis() + NOTICE_MILLIS);
     }
     if (!isLock() && (fault == Fault.INVALIDATE || fault == Fault.KILL)) {
@@ -232,7 +231,7 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
         answers,
         isLock() ? 0 : old,
         commands,
-        // A recipe promises nothing that only a busy machine would keep it from.
+        // A stall does not excuse the failure of a hand-written recipe.
         strategy.isPaddock() ? result.longestStallMillis() : 0,
         isLock()
             ? Verdicts.freeLock(loads)
@@ -252,11 +251,11 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
   }
 
   /**
-   * What the fault took away.
+   * The effects of the injected fault.
    *
-   * @param lostCallers how many callers died
-   * @param cutOffMicros when loads without an end were cut off; 0 if none was
-   * @param deadServer the server that was killed; null if none was
+   * @param lostCallers the number of callers in the killed process
+   * @param cutOffMicros when that process was killed, or 0 if none was
+   * @param deadServer the address of the killed server, or null
    */
   private record Harm(int lostCallers, long cutOffMicros, @Nullable String deadServer) {
     static final Harm NONE = new Harm(0, 0, null);

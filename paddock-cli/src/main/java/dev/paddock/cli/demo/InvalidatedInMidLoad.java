@@ -10,8 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The value is invalidated, because the votes have changed, while it is being loaded from the old
- * votes. Beside it the usual recipe: cache-aside that deletes the key on a change.
+ * An experiment that invalidates a key while it is being loaded. For comparison, it then does the
+ * same to a hand-written cache-aside, using DEL.
  */
 final class InvalidatedInMidLoad implements Experiment {
   @Override

@@ -16,17 +16,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What the workers have reported since the experiment began. Thread-safe. */
+/**
+ * Collects the workers' messages during an experiment and lets the coordinator wait for them.
+ * Thread-safe.
+ */
 final class Journal {
-  /**
-   * One report.
-   *
-   * @param process whose
-   * @param report what
-   */
+  /** A message and the number of the process that sent it. */
   record Entry(int process, Report report) {}
 
-  /** In place of the number of a process. */
+  /** The process number used for the coordinator's own events. */
   static final int COORDINATOR = -1;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -38,27 +36,16 @@ final class Journal {
   private String activity = "";
   private long limitSeconds;
 
-  /** Makes a journal that nobody watches. */
   Journal() {
     this(null);
   }
 
-  /**
-   * Makes a journal.
-   *
-   * @param watcher is shown each entry as it comes, marks too, by the thread that brings it; null
-   *     for nobody
-   */
+  /** Creates a journal whose optional watcher receives every entry, on the thread that adds it. */
   Journal(@Nullable Consumer<Entry> watcher) {
     this.watcher = watcher;
   }
 
-  /**
-   * Forgets everything and sets for how long reports may be awaited.
-   *
-   * @param doing names what begins, in the message of the exception
-   * @param limit how long it may take
-   */
+  /** Clears the journal and calls {@link #goOn}. */
   void begin(String doing, Duration limit) {
     lock.lock();
     try {
@@ -69,12 +56,7 @@ final class Journal {
     }
   }
 
-  /**
-   * Sets anew for how long reports may be awaited, and forgets none.
-   *
-   * @param doing names what begins, in the message of the exception
-   * @param limit how long it may take
-   */
+  /** Sets a new deadline for waits. {@code doing} names the phase in the timeout message. */
   void goOn(String doing, Duration limit) {
     lock.lock();
     try {
@@ -91,26 +73,15 @@ final class Journal {
   }
 
   /**
-   * Shows something that the coordinator did, if somebody watches.
+   * Adds an action of the coordinator to the lab's timeline, if the run is being watched.
    *
-   * @param process to which process, or {@link #COORDINATOR}
-   * @param lane name of the lane that it belongs to
-   * @param kind what
-   * @param detail more about it; null if there is no more
+   * @param process the affected worker, or {@link #COORDINATOR}
+   * @param lane the row of the timeline
    */
   void mark(int process, String lane, String kind, @Nullable String detail) {
     mark(process, lane, kind, WallClock.micros(), detail);
   }
 
-  /**
-   * Shows something that the coordinator did a moment ago, if somebody watches.
-   *
-   * @param process to which process, or {@link #COORDINATOR}
-   * @param lane name of the lane that it belongs to
-   * @param kind what
-   * @param atMicros when
-   * @param detail more about it; null if there is no more
-   */
   void mark(int process, String lane, String kind, long atMicros, @Nullable String detail) {
     if (isWatched()) {
       add(process, new Report.Mark(lane, kind, atMicros, 0, 0, detail));
@@ -122,7 +93,8 @@ final class Journal {
       watcher.accept(new Entry(process, report));
     }
     if (report instanceof Report.Mark) {
-      // Each entry makes whoever waits look through all of them: marks would be too many.
+      // Timeline events are too frequent to keep, because waiters search the whole journal after
+      // each entry.
       return;
     }
     lock.lock();
@@ -146,14 +118,7 @@ final class Journal {
     }
   }
 
-  /**
-   * Returns the reports of one type that match.
-   *
-   * @param <R> the type
-   * @param type the type
-   * @param matching which ones
-   * @return the reports in the order in which they came
-   */
+  /** Returns the matching messages of one type, in order of arrival. */
   <R extends Report> List<R> all(Class<R> type, Predicate<? super R> matching) {
     return entries().stream()
         .map(Entry::report)
@@ -164,20 +129,16 @@ final class Journal {
   }
 
   /**
-   * Waits until something can be found in the journal.
+   * Waits until {@code find} returns a non-null result, and returns it.
    *
-   * @param <T> type of what is looked for
-   * @param what names it in the message of the exception
-   * @param find looks for it; gives null as long as it is not there
-   * @return what was found
-   * @throws DemoException if the time is up, or a worker broke
-   * @throws InterruptedException if the thread was interrupted
+   * @param what describes the awaited event in error messages
+   * @throws DemoException if the deadline passes or a worker fails
    */
   <T> T await(String what, Function<List<Entry>, @Nullable T> find) throws InterruptedException {
     return await(what, find, changed);
   }
 
-  /** Like {@link #await}, but does not search the journal again for each of thousands of loads. */
+  /** Like {@link #await}, but is not woken by load events, of which there can be thousands. */
   <T> T awaitBesidesLoads(String what, Function<List<Entry>, @Nullable T> find)
       throws InterruptedException {
     return await(what, find, changedBesidesLoads);

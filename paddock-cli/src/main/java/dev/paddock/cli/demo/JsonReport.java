@@ -7,18 +7,11 @@ package dev.paddock.cli.demo;
 import java.util.List;
 
 /**
- * The same for programs: one JSON object.
+ * The output of {@code demo --json}.
  *
- * @param experiments the experiments in the order in which they ran
- * @param met whether all came out as expected
+ * @param met whether every experiment had its expected outcome
  */
 record JsonReport(List<Row> experiments, boolean met) {
-  /**
-   * Makes the report.
-   *
-   * @param rows the experiments
-   * @return the report
-   */
   static JsonReport of(List<Row> rows) {
     return new JsonReport(rows, rows.stream().allMatch(Row::met));
   }

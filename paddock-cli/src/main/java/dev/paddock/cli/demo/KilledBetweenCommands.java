@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** SETNX, then EXPIRE, and the process that holds the lock is killed between the two. */
+/** An experiment that kills a lock's holder between its SETNX and its EXPIRE. */
 final class KilledBetweenCommands implements Experiment {
   private static long patienceMillis(Settings settings) {
     return 1000 + 2 * settings.loadMillis();

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The process that loads is killed in the middle of it, while all others wait. */
+/** An experiment that kills the loading process while the others wait for its value. */
 final class KilledHolder implements Experiment {
   @Override
   public String name() {

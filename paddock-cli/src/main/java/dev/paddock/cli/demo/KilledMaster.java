@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The primary, or in a cluster the master of the key, is killed in mid-load, and a replica takes
- * its place while loads go on. Then the value is invalidated and all ask again.
+ * An experiment that kills the key's primary during a load. After the failover, the value is
+ * invalidated and every caller reads it again.
  */
 final class KilledMaster implements Experiment {
   @Override

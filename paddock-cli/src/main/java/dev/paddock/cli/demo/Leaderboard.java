@@ -7,18 +7,11 @@ package dev.paddock.cli.demo;
 import java.util.List;
 
 /**
- * What is cached: the most read posts.
+ * The value that the demo caches: a list of the most-read posts.
  *
- * @param version which load made it, unique in the whole fleet
- * @param loadStartMicros when that load began, in microseconds since 1970
- * @param top the posts
+ * @param version identifies the load that produced it, across all processes
+ * @param loadStartMicros when that load began, in epoch microseconds
  */
 record Leaderboard(long version, long loadStartMicros, List<Post> top) {
-  /**
-   * One post.
-   *
-   * @param title its title
-   * @param readers how many read it in the last hour
-   */
   record Post(String title, int readers) {}
 }

@@ -22,21 +22,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The demo, one run at a time, with all that happens told as it happens: one JSON object for each
- * thing. Its property {@code t} says what it is:
+ * Runs one experiment at a time and streams its events as JSON objects. The property {@code t}
+ * gives the type:
  *
  * <ul>
- *   <li>{@code begun}: a run begins, or begins anew because a stall had spoilt it; nothing before
- *       it counts.
- *   <li>{@code mark}: something happened, in process {@code p} (-1: in the coordinator, on the lane
- *       {@code c}), of kind {@code k}, at {@code at}, which began at {@code since} (microseconds
- *       since 1970), about load {@code v}, with detail {@code d}.
- *   <li>{@code row}: what came of it, as {@code demo --json} has it.
- *   <li>{@code progress}, {@code error}: words.
+ *   <li>{@code begun}: a run starts, or restarts after a stall. Earlier events are obsolete.
+ *   <li>{@code mark}: a timeline event of kind {@code k} in process {@code p} (-1 for the
+ *       coordinator, in lane {@code c}). It lasted from {@code since} to {@code at}, in epoch
+ *       microseconds. {@code v} identifies the load, and {@code d} gives details.
+ *   <li>{@code row}: the result, in the format of {@code demo --json}.
+ *   <li>{@code progress}, {@code error}: a message for the user.
  * </ul>
  *
- * <p>Servers and processes are kept for the next run if that needs the same servers. To be used by
- * one thread.
+ * <p>The next run reuses the servers and workers if it needs the same topology. Not thread-safe.
  */
 public final class LiveDemo implements AutoCloseable {
   private final PrintStream progress = new PrintStream(new Lines(), true, UTF_8);
@@ -47,15 +45,7 @@ public final class LiveDemo implements AutoCloseable {
   private @Nullable Topology topology;
   private boolean clock;
 
-  /** Makes one that has not started anything yet. */
-  public LiveDemo() {}
-
-  /**
-   * Lists what can be run.
-   *
-   * @return a JSON array: name, summary, topologies, group, workload, whether callers, load time
-   *     and lease are fixed, and whether the source's connections can be limited
-   */
+  /** Returns the available experiments as a JSON array. */
   public static String catalogue() {
     List<Entry> entries = new ArrayList<>();
     for (Experiment each : Catalogue.all()) {
@@ -78,12 +68,12 @@ public final class LiveDemo implements AutoCloseable {
   }
 
   /**
-   * Runs one experiment. What goes wrong with it is told, not thrown.
+   * Runs one experiment, reporting failures to the listener instead of throwing them.
    *
-   * @param plan which one; checked
-   * @param listener is told, by several threads, one at a time
-   * @param stopped whether it is to end; who makes it so interrupts the thread too
-   * @throws InterruptedException if the thread was interrupted: the processes have been ended
+   * @param plan a validated plan
+   * @param listener called from several threads, but never concurrently
+   * @param stopped whether the run was canceled; canceling must also interrupt this thread
+   * @throws InterruptedException if interrupted, after stopping the workers
    */
   public void run(LivePlan plan, Consumer<String> listener, BooleanSupplier stopped)
       throws InterruptedException {
@@ -92,7 +82,7 @@ public final class LiveDemo implements AutoCloseable {
     listen(listener);
     try {
       Demo opened = open(plan, settings);
-      // An interrupt may get lost in clients while they start and shut down.
+      // Redis clients may swallow an interrupt while they start or shut down.
       if (Thread.interrupted() || stopped.getAsBoolean()) {
         throw new InterruptedException("stopped");
       }
@@ -260,7 +250,7 @@ public final class LiveDemo implements AutoCloseable {
   private record MarkLine(
       String t, int p, String c, String k, long at, long since, long v, @Nullable String d) {}
 
-  /** Takes what is printed, and tells of each line. */
+  /** Forwards each printed line to the listener as a progress event. */
   private final class Lines extends OutputStream {
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 

@@ -9,22 +9,16 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a watched run is to be.
+ * The parameters of a run in the lab. {@link #check} defines the valid ranges. Strategy, release,
+ * waiting and fault apply only to the custom experiment, {@code free}.
  *
- * @param experiment name of an experiment of the catalogue, or {@code free}
- * @param topology how the servers are arranged: standalone, replicas, sentinel or cluster
- * @param processes worker processes, 2 to 8
- * @param callers callers in each, 5 to 200
- * @param loadMillis how long a load takes, 100 to 5000
- * @param leaseMillis length of leases and locks: a quarter to three quarters of the load time, or
- *     in a free run 50 to 10000
- * @param strategy of a free run: unprotected, in-process, check-then-set, recipe, lock or paddock;
- *     null elsewhere, as are those that follow
- * @param release how a lock of a free run is released: del or token
- * @param waiting what callers of Paddock do in a free run: wait, stale or give-up
- * @param fault of a free run: none, kill, pause, invalidate, failover or clock-jump
- * @param sourceConnections size of each process's connection pool to the source, up to 200; 0 or
- *     null for no limit
+ * @param experiment an experiment's name, or {@code free}
+ * @param callers the number of callers in each process
+ * @param strategy unprotected, in-process, check-then-set, recipe, lock or paddock
+ * @param release how a lock is released: del or token
+ * @param waiting what Paddock's callers do during a load: wait, stale or give-up
+ * @param fault none, kill, pause, invalidate, failover or clock-jump
+ * @param sourceConnections the size of each process's connection pool; 0 or null for no limit
  */
 public record LivePlan(
     String experiment,
@@ -40,9 +34,8 @@ public record LivePlan(
     @Nullable Integer sourceConnections) {
 
   /**
-   * Checks the plan.
-   *
-   * @throws IllegalArgumentException if something in it can't be, and what can
+   * Throws an {@link IllegalArgumentException} that lists the allowed values if the plan is
+   * invalid.
    */
   public void check() {
     between("processes", processes, 2, 8);

@@ -5,14 +5,11 @@
 package dev.paddock.cli.demo;
 
 /**
- * One run of the aggregation.
+ * One query of the simulated database.
  *
- * @param process in which process
- * @param version of the value that it made
- * @param askedMicros when its caller asked for the lock that it ran under; else when it began
- * @param beganMicros when it began
- * @param endedMicros when it ended, or was cut off
- * @param failed whether it made no value
+ * @param version the version of the value that it produced
+ * @param askedMicros when its caller requested the lock, or the load itself if there is no lock
+ * @param endedMicros when it ended or its process was killed
  */
 record Load(
     int process,

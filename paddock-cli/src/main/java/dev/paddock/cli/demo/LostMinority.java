@@ -21,10 +21,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A lease by a majority of five servers: two die while it is held, and it holds; a third dies, and
- * nobody gets it any more.
- *
- * <p>On servers of its own, started and ended here.
+ * An experiment on five Redlock servers, which it starts itself. A lease survives the loss of two
+ * servers, and cannot be acquired after the loss of a third.
  */
 final class LostMinority implements Experiment {
   private static final String FIRST = "first holder";
@@ -51,7 +49,10 @@ final class LostMinority implements Experiment {
         + " ms";
   }
 
-  /** Two rounds at most, and what a busy machine adds. */
+  /**
+   * Returns the time allowed for a failing acquire: two command timeouts plus slack for a busy
+   * machine.
+   */
   private static long limitMillis() {
     return 2 * COMMAND_TIMEOUT.toMillis() + Verdicts.GENEROUS_MILLIS;
   }

@@ -9,16 +9,13 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What is worth a mark of all that Paddock tells its listener. Pure functions. */
+/** Converts Paddock's cache events to events for the lab's timeline. */
 final class Marks {
   private Marks() {}
 
   /**
-   * Makes a mark of an event. Hits, and what a load's own reports say, are left out.
-   *
-   * @param event the event
-   * @param atMicros when it came
-   * @return the mark; null if it is worth none
+   * Returns null for events that the timeline omits, such as hits, or gets directly from the
+   * loader.
    */
   static Report.@Nullable Mark of(CacheEvent event, long atMicros) {
     if (event instanceof CacheEvent.LeaseGranted granted) {

@@ -15,17 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
-/** What the reports of an experiment add up to. Pure functions. */
+/** Computes statistics from the messages of an experiment. */
 final class Measures {
   private Measures() {}
 
   /**
-   * Puts the loads of a cell together.
-   *
-   * @param entries the journal
-   * @param cell the cell
-   * @param cutOffMicros when loads without an end were cut off
-   * @return the loads in the order in which they began
+   * Returns a cache's loads in order of their start. Unfinished loads end at {@code cutOffMicros}.
    */
   static List<Load> loads(List<Journal.Entry> entries, Cell cell, long cutOffMicros) {
     Map<Long, Load> loads = new LinkedHashMap<>();
@@ -60,10 +55,7 @@ final class Measures {
   }
 
   /**
-   * Finds how many loads ran at once at most. One that begins as another ends does not overlap it.
-   *
-   * @param loads the loads
-   * @return the largest number; 0 without loads
+   * Returns the peak number of concurrent loads. Back-to-back loads do not count as overlapping.
    */
   static int mostAtOnce(Collection<Load> loads) {
     long[] begins = sorted(loads, Load::beganMicros);
@@ -79,12 +71,7 @@ final class Measures {
     return most;
   }
 
-  /**
-   * Finds how many loads ran at once at most in one and the same process.
-   *
-   * @param loads the loads
-   * @return the largest number; 0 without loads
-   */
+  /** Returns the peak number of concurrent loads within any single process. */
   static int mostAtOnceInOneProcess(Collection<Load> loads) {
     return loads.stream().collect(Collectors.groupingBy(Load::process)).values().stream()
         .mapToInt(Measures::mostAtOnce)
@@ -96,25 +83,14 @@ final class Measures {
     return loads.stream().mapToLong(instant).sorted().toArray();
   }
 
-  /**
-   * Finds how many loads the busiest process ran.
-   *
-   * @param loads the loads
-   * @return the largest number of loads in one process
-   */
+  /** Returns the number of loads that the busiest process ran. */
   static int mostInOneProcess(Collection<Load> loads) {
     Map<Integer, Integer> counts = new HashMap<>();
     loads.forEach(load -> counts.merge(load.process(), 1, Integer::sum));
     return counts.values().stream().mapToInt(Integer::intValue).max().orElse(0);
   }
 
-  /**
-   * Counts the answers whose value was loaded before an instant.
-   *
-   * @param answers the answers
-   * @param micros the instant
-   * @return how many have a value, and one from before
-   */
+  /** Counts the reads that returned a value whose load began before the given time. */
   static int loadedBefore(Collection<Report.Answer> answers, long micros) {
     return (int)
         answers.stream()
@@ -123,12 +99,8 @@ final class Measures {
   }
 
   /**
-   * Counts the answers that are older than the invalidations allow: whose load began before the
-   * last invalidation that had returned when the caller asked.
-   *
-   * @param answers the answers
-   * @param invalidations the invalidations
-   * @return how many there are
+   * Counts the reads that returned an invalidated value: its load began before an invalidation that
+   * had completed when the read started.
    */
   static int outdated(
       Collection<Report.Answer> answers, Collection<Report.Invalidated> invalidations) {
@@ -147,24 +119,12 @@ final class Measures {
     return outdated;
   }
 
-  /**
-   * Finds how late the last caller asked.
-   *
-   * @param answers what callers got
-   * @param startAtMicros when they were told to ask
-   * @return in milliseconds; 0 without callers
-   */
+  /** Returns how long after the scheduled time the last caller started its read. */
   static long latenessMillis(Collection<Report.Answer> answers, long startAtMicros) {
     long last = answers.stream().mapToLong(Report.Answer::askedMicros).max().orElse(startAtMicros);
     return TimeUnit.MICROSECONDS.toMillis(Math.max(0, last - startAtMicros));
   }
 
-  /**
-   * Counts the answers that hold a value.
-   *
-   * @param answers the answers
-   * @return how many
-   */
   static int withValue(Collection<Report.Answer> answers) {
     return (int) answers.stream().filter(answer -> answer.version() != 0).count();
   }

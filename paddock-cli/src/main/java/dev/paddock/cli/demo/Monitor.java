@@ -29,8 +29,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one server says that it was sent. Lettuce has no MONITOR: it connects, over TLS and with a
- * password if need be, and what comes after the reply to MONITOR is taken from under it.
+ * Streams one server's MONITOR output. Lettuce does not support MONITOR, so it only handles TLS and
+ * authentication, and a Netty handler intercepts the output.
  */
 final class Monitor implements AutoCloseable {
   private static final Duration CONNECT_MAX = Duration.ofSeconds(10);
@@ -42,19 +42,16 @@ final class Monitor implements AutoCloseable {
   private final Tap tap;
 
   /**
-   * Connects, and does not listen yet.
+   * Connects to the server. Monitoring starts with {@link #begin}.
    *
-   * @param taps puts a tap into the connection
-   * @param uri the server
-   * @param lines takes each line
-   * @param end told when there will be no more lines
-   * @throws io.lettuce.core.RedisException if that fails
+   * @param lines receives each line of output
+   * @param end runs when the connection closes
    */
   Monitor(Taps taps, RedisURI uri, Consumer<String> lines, Runnable end) {
     tap = new Tap(lines, end);
     client =
         RedisClient.create(taps.resources, RedisURI.builder(uri).withTimeout(CONNECT_MAX).build());
-    // A connection that is made anew would not listen, and nobody would know.
+    // After a silent reconnect, the connection would no longer be monitoring.
     client.setOptions(ClientOptions.builder().autoReconnect(false).build());
     try {
       marking = client.connect().sync();
@@ -69,22 +66,12 @@ final class Monitor implements AutoCloseable {
     return uri.getHost() + ":" + uri.getPort();
   }
 
-  /**
-   * Listens from here.
-   *
-   * @throws io.lettuce.core.RedisException if the server refuses
-   */
   void begin() {
     tap.listens = true;
     listening.dispatch(CommandType.MONITOR, new StatusOutput<>(StringCodec.UTF8));
   }
 
-  /**
-   * Has a text appear in the lines, behind all that the server has done before.
-   *
-   * @param text the text
-   * @throws io.lettuce.core.RedisException if the server is gone
-   */
+  /** Sends an ECHO, which appears in the output after all earlier commands. */
   void mark(String text) {
     marking.echo(text);
   }
@@ -94,7 +81,7 @@ final class Monitor implements AutoCloseable {
     client.shutdown(Duration.ZERO, SHUTDOWN);
   }
 
-  /** The threads of some monitors. Puts the tap into those connections that need one. */
+  /** Provides the monitors' shared threads, and installs the handler on their connections. */
   static final class Taps implements NettyCustomizer, AutoCloseable {
     private static final int THREADS = 2;
 
@@ -129,14 +116,14 @@ final class Monitor implements AutoCloseable {
     public void afterChannelInitialized(Channel channel) {
       Tap tap = next;
       if (tap != null) {
-        // There TLS has been taken off already.
+        // At this point in the pipeline, TLS data is already decrypted.
         String under = channel.pipeline().context(CommandHandler.class).name();
         channel.pipeline().addBefore(under, "tap", tap);
       }
     }
   }
 
-  /** Lets the reply to MONITOR pass and takes all that comes then. */
+  /** Passes the reply to MONITOR on to Lettuce, and intercepts all later lines. */
   private static final class Tap extends ChannelInboundHandlerAdapter {
     private final Consumer<String> lines;
     private final Runnable end;

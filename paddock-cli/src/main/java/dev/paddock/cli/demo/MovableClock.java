@@ -15,11 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One server whose wall clock can be moved while it runs.
+ * A Redis server whose wall clock can be changed while it runs.
  *
- * @param server the server
- * @param clocks moves its clock
- * @param folder what it takes is in it
+ * @param folder holds the temporary files that control the clock
  */
 record MovableClock(RedisServerProcess server, ServerClocks clocks, Path folder)
     implements OwnServers.WithClock {
@@ -29,7 +27,7 @@ record MovableClock(RedisServerProcess server, ServerClocks clocks, Path folder)
       Path folder = Files.createTempDirectory("paddock-clock-");
       ServerClocks clocks = ServerClocks.in(folder);
       List<String> command = new ArrayList<>(clocks.command());
-      // The one that is brought along is linked statically, and its clock can't be moved.
+      // The bundled server is statically linked, so its clock cannot be overridden.
       command.add(RedisServerProcess.installed().toString());
       return new MovableClock(RedisServerProcess.start(command), clocks, folder);
     } catch (IOException e) {

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The slot of the key moves to another master in mid-load; callers come before and after. */
+/**
+ * An experiment that migrates the key's cluster slot during a load, with reads before and after.
+ */
 final class MovedSlot implements Experiment {
   private static final int QUESTIONS = 2;
 

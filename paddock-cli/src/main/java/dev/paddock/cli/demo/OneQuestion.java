@@ -9,19 +9,13 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The plain case: a value expires, and all callers of all processes ask at that moment, once. */
+/**
+ * The basic stampede experiment: a value expires, and every caller reads it once at the same
+ * moment.
+ */
 final class OneQuestion implements Experiment {
-  /** Says whether it came out as expected. */
+  /** Decides whether a run had the expected outcome. */
   interface Judge {
-    /**
-     * Judges.
-     *
-     * @param settings the sizes
-     * @param loads the loads
-     * @param staleAnswers how many callers got the value that had expired
-     * @param result what became of the callers
-     * @return the verdict
-     */
     Verdict judge(Settings settings, List<Load> loads, int staleAnswers, Round.Result result);
   }
 
@@ -77,7 +71,7 @@ final class OneQuestion implements Experiment {
     Round round = stage.askOnce(strategy, cell);
     Round.Result result = round.await();
     if (stale) {
-      // Nobody waits for the refresh; it is part of the experiment all the same.
+      // No caller waits for the background refresh, but it must be counted.
       stage.awaitFills(cell, 1);
     }
     @Nullable Long commands = stage.commands();

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the coordinator tells a worker: one line of JSON on its standard input. */
+/** An instruction from the coordinator to a worker, sent as a line of JSON on standard input. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "order")
 @JsonSubTypes({
   @JsonSubTypes.Type(Order.Hello.class),
@@ -28,33 +28,27 @@ import org.jspecify.annotations.Nullable;
 })
 sealed interface Order {
   /**
-   * The first line. The URI may hold a password, which a command line would show to everybody.
+   * Initializes the worker. The URI is sent here because command-line arguments would expose its
+   * password.
    *
-   * @param process number of this worker, from 0
-   * @param redisUri where Redis is
-   * @param prefix what all keys begin with
-   * @param redisPids the servers to stop when the coordinator is gone
-   * @param watched whether marks are wanted
+   * @param process the worker's number, from 0
+   * @param redisPids the servers to kill if the coordinator dies
+   * @param watched whether to send timeline events
    */
   record Hello(int process, String redisUri, String prefix, List<Long> redisPids, boolean watched)
       implements Order {}
 
-  /**
-   * Servers were started again.
-   *
-   * @param redisPids the servers to stop when the coordinator is gone, in place of those before
-   */
+  /** Replaces the list of servers to kill if the coordinator dies. Sent after a server restart. */
   record Outlive(List<Long> redisPids) implements Order {}
 
   /**
-   * How the aggregation behaves from now on.
+   * Configures the simulated database.
    *
-   * @param loadMillis how long it takes
-   * @param uneven whether it takes any time between that and twice that
-   * @param held whether loads wait for {@link LetGo} before they begin to count the time
-   * @param failing whether it fails in the end
-   * @param outlived whether it ends only after an invalidation that began after it did
-   * @param connections how many loads this process can run concurrently; 0 for no limit
+   * @param uneven whether a load takes a random time between one and two times {@code loadMillis}
+   * @param held whether loads block until {@link LetGo} before they do their work
+   * @param failing whether loads end with an exception
+   * @param outlived whether each load keeps running until it has been invalidated
+   * @param connections the maximum number of concurrent loads per process; 0 for no limit
    */
   record Aggregation(
       long loadMillis,
@@ -65,35 +59,24 @@ sealed interface Order {
       int connections)
       implements Order {}
 
-  /**
-   * Ends the hold, for loads to come and for those held now.
-   *
-   * @param butNot versions of loads that stay held
-   */
+  /** Unblocks all current and future loads, except those with the given versions. */
   record LetGo(List<Long> butNot) implements Order {}
 
-  /** Ends a held load immediately, with a value or with a timeout. */
+  /** Ends a blocked load immediately, with a value or with a timeout. */
   record EndLoad(long version, boolean timedOut) implements Order {}
 
-  /**
-   * An invalidation has returned to its caller, in whichever process.
-   *
-   * @param beganMicros when it began
-   */
+  /** Announces that an invalidation has completed in some worker. */
   record InvalidationReturned(long beganMicros) implements Order {}
 
   /**
-   * Lets callers loose.
+   * Starts a round of reads.
    *
-   * @param round names this run in the reports
-   * @param strategy how they read
-   * @param cell what they read
-   * @param callers how many of them
-   * @param startAtMicros when all of them ask, in microseconds since 1970
-   * @param reads how often each asks, one read after another
-   * @param again whether each asks again once it is answered, until {@link Stop}
-   * @param patienceMillis how long a recipe tries before it gives up
-   * @param steady a fixed rate of reads, in place of {@code reads} and {@code again}
+   * @param round identifies the round in the worker's messages
+   * @param startAtMicros when all callers start, in epoch microseconds
+   * @param reads the number of consecutive reads per caller
+   * @param again whether callers keep reading until {@link Stop}
+   * @param patienceMillis how long a hand-written recipe retries before it gives up
+   * @param steady a fixed read rate, which overrides {@code reads} and {@code again}
    */
   record Run(
       long round,
@@ -110,39 +93,20 @@ sealed interface Order {
   /** Each caller reads once per period, and the callers are spread evenly over the period. */
   record Steady(long periodMillis, long durationMillis) {}
 
-  /**
-   * Ends a run: callers finish what they are at.
-   *
-   * @param round the run
-   */
+  /** Ends a round once the current reads have finished. */
   record Stop(long round) implements Order {}
 
-  /**
-   * Stores a value that has expired when {@link Report.Seeded} is sent.
-   *
-   * @param strategy whose layout
-   * @param cell where
-   */
+  /** Stores a value, waits for it to expire, then sends {@link Report.Seeded}. */
   record Seed(Strategy strategy, Cell cell) implements Order {}
 
   /** Stores a fresh value in a Paddock cache, then sends {@link Report.Seeded}. */
   record Put(Strategy strategy, Cell cell) implements Order {}
 
-  /**
-   * Removes the value: by Paddock, or by DEL.
-   *
-   * @param strategy whose layout
-   * @param cell where
-   */
+  /** Removes the value, through Paddock or with DEL, depending on the strategy. */
   record Invalidate(Strategy strategy, Cell cell) implements Order {}
 
-  /**
-   * Looks what Paddock has stored.
-   *
-   * @param cell where
-   */
+  /** Requests the version of the value that Paddock has stored. */
   record Peek(Cell cell) implements Order {}
 
-  /** Ends the worker. */
   record Bye() implements Order {}
 }

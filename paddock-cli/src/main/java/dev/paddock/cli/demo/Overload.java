@@ -16,8 +16,8 @@ import java.util.OptionalLong;
 
 /**
  * A hot key is missing while its source stalls. After the stall, the queries that keep arriving
- * overload the source unless the cache holds them back. The coordinator plays the source, because
- * all processes share it.
+ * overload the source unless the cache holds them back. The coordinator simulates the source,
+ * because all processes share it.
  *
  * @param control whether callers read without Paddock
  */
@@ -26,7 +26,10 @@ record Overload(boolean control) implements SteadyTraffic {
   static final int STALL_SECONDS = 6;
   static final long TIMEOUT_MILLIS = 1000;
 
-  /** Longer than a read waits, so that slow answers do not lower the rate of reads. */
+  /**
+   * The interval between a caller's reads. It exceeds the longest wait, so slow reads do not lower
+   * the rate.
+   */
   private static final int PERIOD_SECONDS = 5;
 
   private static final long TICK_MILLIS = 10;
@@ -86,7 +89,10 @@ record Overload(boolean control) implements SteadyTraffic {
         judge(loads, result.answers(), resumedMicros, endMicros));
   }
 
-  /** Ends each held load as the source would, until all reads have been answered. */
+  /**
+   * Completes or times out the blocked loads as the simulated source dictates, until the round
+   * ends.
+   */
   private static void serve(Stage stage, Cell cell, Round round, long resumedMicros)
       throws InterruptedException {
     SaturatingSource source =
@@ -117,7 +123,7 @@ record Overload(boolean control) implements SteadyTraffic {
     }
   }
 
-  /** A query that succeeds after {@code endMicros}, when no more reads arrive, is no recovery. */
+  /** Checks whether the source recovered. A success after the traffic ends does not count. */
   Verdict judge(List<Load> loads, List<Report.Answer> answers, long resumedMicros, long endMicros) {
     OptionalLong recovered =
         answers.stream()

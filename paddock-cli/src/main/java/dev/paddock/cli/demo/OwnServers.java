@@ -14,71 +14,44 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Servers that the demo has started for itself, and so may do harm to. */
+/** Redis servers that the demo started itself, and so may inject faults into. */
 interface OwnServers extends AutoCloseable {
-  /** Servers of which one takes the place of another that dies. */
+  /** Servers that fail over automatically. */
   interface WithStandIns extends OwnServers {
-    /**
-     * Kills the server that takes writes of a key (SIGKILL).
-     *
-     * @param key the key
-     * @return host and port of that server
-     */
+    /** Kills the key's primary with SIGKILL and returns its host and port. */
     String killMaster(String key);
 
-    /** Waits until another has taken the place of the one that was killed. */
+    /** Waits until a replica has replaced the killed primary. */
     void awaitStandIn();
 
-    /** Starts what was killed, and waits until all are as they should be. */
+    /** Restarts the killed servers and waits until the topology is stable. */
     void restore();
   }
 
-  /** Servers between which keys can move. */
+  /** Servers that can migrate cluster slots. */
   interface WithSlots extends OwnServers {
     /**
-     * Moves the slot of a key, with all that is in it, to another master.
-     *
-     * @param key the key
-     * @return for how many milliseconds its keys were at both ends
+     * Migrates the key's slot to another master, and returns how many milliseconds its keys took to
+     * move.
      */
     long moveSlot(String key);
 
-    /**
-     * Tells whether a key is where it was moved to.
-     *
-     * @param key the key that was moved last
-     * @return true if the master to which its slot was moved has it
-     */
+    /** Returns whether the key exists on the target of the last migration. */
     boolean arrived(String key);
   }
 
-  /** A server whose clock can be moved. */
+  /** A server with an adjustable clock. */
   interface WithClock extends OwnServers {
-    /**
-     * Moves the server's wall clock, at once.
-     *
-     * @param ahead how far it is ahead of the true time from now on
-     */
+    /** Sets how far the server's wall clock is ahead of the real time. */
     void setClock(Duration ahead);
   }
 
-  /**
-   * Starts one server whose clock can be moved.
-   *
-   * @return a server that is ready
-   * @throws DemoException if it does not come up, or this machine can't move its clock
-   */
+  /** Starts a server with an adjustable clock. Throws if this machine does not support that. */
   static OwnServers startWithClock() {
     return attempt(MovableClock::start);
   }
 
-  /**
-   * Starts servers.
-   *
-   * @param topology how they are arranged
-   * @return servers that are ready
-   * @throws DemoException if they do not come up
-   */
+  /** Starts the servers and waits until they are ready. */
   static OwnServers start(Topology topology) {
     return switch (topology) {
       case STANDALONE -> new Standalone(attempt(() -> RedisServerProcess.start()));
@@ -88,14 +61,7 @@ interface OwnServers extends AutoCloseable {
     };
   }
 
-  /**
-   * Does what takes servers that behave.
-   *
-   * @param <T> what it gives
-   * @param action what to do
-   * @return what it gave
-   * @throws DemoException if they do not
-   */
+  /** Runs an action on the servers, and wraps its failures in a {@link DemoException}. */
   static <T> T attempt(Supplier<T> action) {
     try {
       return action.get();
@@ -119,25 +85,11 @@ interface OwnServers extends AutoCloseable {
     return "127.0.0.1:" + server.port();
   }
 
-  /**
-   * Returns what to connect to.
-   *
-   * @return a URI as Paddock takes it
-   */
   String uri();
 
-  /**
-   * Returns all processes.
-   *
-   * @return also such as have been killed
-   */
+  /** Returns all server processes, including killed ones. */
   List<RedisServerProcess> processes();
 
-  /**
-   * Returns the ids of the processes.
-   *
-   * @return those that would be left behind if this JVM were killed
-   */
   default List<Long> pids() {
     return processes().stream().map(RedisServerProcess::pid).toList();
   }
@@ -145,11 +97,6 @@ interface OwnServers extends AutoCloseable {
   @Override
   void close();
 
-  /**
-   * One server.
-   *
-   * @param server the server
-   */
   record Standalone(RedisServerProcess server) implements OwnServers {
     @Override
     public String uri() {
@@ -167,11 +114,6 @@ interface OwnServers extends AutoCloseable {
     }
   }
 
-  /**
-   * A primary with replicas.
-   *
-   * @param all the servers
-   */
   record Replicas(PrimaryWithReplicas all) implements OwnServers {
     @Override
     public String uri() {

@@ -18,9 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Paddock, used as anybody would use it. */
+/** Reads through Paddock's public cache API. */
 final class PaddockReading implements Reading {
-  /** Far beyond anything that an experiment expects: who is lost shows, and is not cut off. */
+  /**
+   * Far longer than any expected wait, so that a stuck caller shows in the results instead of
+   * timing out.
+   */
   private static final Duration LONG = Duration.ofSeconds(50);
 
   private final Paddock paddock;
@@ -48,20 +51,10 @@ final class PaddockReading implements Reading {
     this.strategy = strategy;
   }
 
-  /**
-   * Returns the same, for callers that take a stale value.
-   *
-   * @return a view of the same caches
-   */
   PaddockReading allowingStale() {
     return new PaddockReading(paddock, source, prefix, caches, Strategy.PADDOCK_STALE);
   }
 
-  /**
-   * Returns the same, for callers that do not wait for longer than a lease lasts.
-   *
-   * @return a view of the same caches
-   */
   PaddockReading impatient() {
     return new PaddockReading(paddock, source, prefix, caches, Strategy.PADDOCK_IMPATIENT);
   }
@@ -150,12 +143,7 @@ final class PaddockReading implements Reading {
     cache(cell).invalidate(Cell.KEY);
   }
 
-  /**
-   * Returns the version of what is stored.
-   *
-   * @param cell where
-   * @return the version; 0 if nothing is stored
-   */
+  /** Returns the version of the stored value, or 0 if there is none. */
   long storedVersion(Cell cell) {
     Leaderboard value = cache(cell).lookup(Cell.KEY).value();
     return value == null ? 0 : value.version();

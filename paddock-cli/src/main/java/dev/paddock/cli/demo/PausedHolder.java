@@ -11,8 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process that loads is stopped until its lease is over and another loads; then it goes on and
- * offers what it loaded. Once after the newer value was stored, once before.
+ * An experiment that pauses the loading process until another takes over its lease. The paused
+ * process then resumes and tries to store its value, once after the newer value is stored and once
+ * before.
  */
 final class PausedHolder implements Experiment {
   @Override
@@ -69,7 +70,7 @@ final class PausedHolder implements Experiment {
     round.awaitAllAsked();
     WorkerProcess holder = stage.worker(paused.process());
     holder.pause();
-    // Nobody else gets the lease before it is over.
+    // The second load can start only after the paused holder's lease has expired.
     Load newer = stage.awaitBegin(cell, 2);
     String lateFill;
     if (newerFirst) {

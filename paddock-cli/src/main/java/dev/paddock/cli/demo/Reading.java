@@ -6,41 +6,18 @@ package dev.paddock.cli.demo;
 
 import org.jspecify.annotations.Nullable;
 
-/** One way to read through a cache. Thread-safe. */
+/** The implementation of a read {@link Strategy}. Thread-safe. */
 interface Reading {
-  /**
-   * Reads the value of a cell, loading it if need be.
-   *
-   * @param cell the cell
-   * @param terms how long to try
-   * @return the value; null if it was not to be had in time
-   * @throws Exception if it failed
-   */
+  /** Reads the value, loading it if necessary. Returns null if the caller gave up. */
   @Nullable Leaderboard read(Cell cell, Terms terms) throws Exception;
 
-  /** How long a caller tries. */
   interface Terms {
-    /**
-     * Tells whether the caller should go on trying.
-     *
-     * @return false if it has run out of time or the run is over
-     */
+    /** Returns false once the caller has timed out or the round has ended. */
     boolean goesOn();
   }
 
-  /**
-   * Stores a value that has expired when this returns.
-   *
-   * @param cell where
-   * @param value the value
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Stores a value and waits for it to expire. */
   void seedExpired(Cell cell, Leaderboard value) throws InterruptedException;
 
-  /**
-   * Removes the value.
-   *
-   * @param cell where
-   */
   void invalidate(Cell cell);
 }

@@ -24,24 +24,23 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A connection of the demo's own, beside those of Paddock: for the recipes, and for looking after
- * things. To one server, to the primary that Sentinels name, or to a cluster. Thread-safe.
+ * A plain Lettuce connection for the hand-written recipes and for cleanup. Supports standalone
+ * servers, Sentinel and Cluster. Thread-safe.
  */
 final class Redis implements AutoCloseable {
   private static final Duration TOPOLOGY_PERIOD = Duration.ofSeconds(5);
   private static final Duration SHUTDOWN = Duration.ofSeconds(2);
 
-  /** All processes connect at once, on a machine that may have few cores. */
+  /** Allows a long time to connect, because all workers start together, possibly on few cores. */
   private static final SocketOptions PATIENT =
       SocketOptions.builder().connectTimeout(Duration.ofSeconds(30)).build();
 
-  /** How the servers are arranged, as far as a URI and the first server tell. */
+  /** The topology, as detected from the URI and the first server. */
   enum Kind {
     /** One server; it may have replicas. */
     SERVER,
-    /** A primary that Sentinels name. */
+    /** A primary managed by Sentinel. */
     SENTINEL,
-    /** A Redis Cluster. */
     CLUSTER
   }
 
@@ -61,13 +60,6 @@ final class Redis implements AutoCloseable {
     this.commands = commands;
   }
 
-  /**
-   * Connects.
-   *
-   * @param text a URI in any form that Paddock takes
-   * @return the connection
-   * @throws io.lettuce.core.RedisException if that fails
-   */
   static Redis connect(String text) {
     List<RedisURI> uris = RedisAddress.parse(text);
     if (uris.size() > 1) {
@@ -115,7 +107,7 @@ final class Redis implements AutoCloseable {
     try {
       return commands.info("server");
     } catch (RedisCommandExecutionException e) {
-      // The user has no right to INFO, which Paddock does without, too.
+      // INFO is denied. Paddock works without it, so the demo should too.
       return "";
     }
   }
@@ -128,11 +120,6 @@ final class Redis implements AutoCloseable {
     return kind;
   }
 
-  /**
-   * Asks for the version.
-   *
-   * @return the version, or words that say that it is unknown
-   */
   String version() {
     return info(commands)
         .lines()
@@ -143,12 +130,9 @@ final class Redis implements AutoCloseable {
   }
 
   /**
-   * Finds the servers that take commands now.
+   * Returns the URIs of the current masters, including credentials.
    *
-   * @param withReplicas whether those that may take their place are wanted, too; a single server's
-   *     replicas never take its place
-   * @return where they are, with what it takes to connect
-   * @throws io.lettuce.core.RedisException if they can't be found
+   * @param withReplicas whether to add the replicas that Sentinel or Cluster could promote
    */
   List<RedisURI> servers(boolean withReplicas) {
     return switch (kind) {

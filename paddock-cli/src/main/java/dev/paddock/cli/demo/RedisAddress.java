@@ -12,52 +12,35 @@ import io.lettuce.core.RedisURI;
 import java.time.Duration;
 import java.util.List;
 
-/** Where Redis is. What is wrong with that is said by Paddock, which never shows a password. */
+/** Validates Redis URIs through Paddock, whose error messages never contain passwords. */
 final class RedisAddress {
 
   private RedisAddress() {}
 
   /**
-   * Reads a URI in any form that Paddock takes.
+   * Converts a Paddock URI to Lettuce URIs: one per cluster seed node, or else a single one.
    *
-   * @param uri the text
-   * @return the same for Lettuce: one URI of a server or with Sentinels, or one for each of several
-   *     nodes of a cluster
-   * @throws IllegalArgumentException if it is malformed; the message does not repeat it
+   * @throws IllegalArgumentException if the URI is malformed; the message does not include it
    */
   static List<RedisURI> parse(String uri) {
     LettuceRedis.connect(uri);
     return LettuceServers.named(uri);
   }
 
-  /**
-   * Tells whether a URI names Sentinels, or several nodes of a cluster.
-   *
-   * @param uri a URI that {@link #parse} takes
-   * @return true if so
-   */
+  /** Returns whether the URI lists Sentinels or several cluster nodes. */
   static boolean isOfSeveral(String uri) {
     List<RedisURI> uris = parse(uri);
     return uris.size() > 1 || !uris.get(0).getSentinels().isEmpty();
   }
 
-  /**
-   * Connects once, as Paddock does.
-   *
-   * @param uri where
-   * @throws dev.paddock.StoreException if Paddock can't use it; the message says why and what to do
-   */
+  /** Throws a {@link StoreException} with advice if Paddock cannot connect to the URI. */
   static void check(String uri) {
     Paddock.connect(uri).close();
   }
 
   /**
-   * Connects once to a server that was started here: nothing but a busy machine can keep it from
-   * answering.
-   *
-   * @param uri where
-   * @param limit how long it may take
-   * @throws DemoException if it does not answer in time
+   * Waits for a server that the demo started. A timeout can only mean that the machine is
+   * overloaded.
    */
   static void awaitOwn(String uri, Duration limit) {
     try {

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a worker tells the coordinator: one line of JSON on its standard output, sent at once. */
+/**
+ * A message from a worker to the coordinator, sent immediately as a line of JSON on standard
+ * output.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "report")
 @JsonSubTypes({
   @JsonSubTypes.Type(Report.Ready.class),
@@ -28,71 +31,44 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(Report.Gone.class)
 })
 sealed interface Report {
-  /** The worker is connected and takes orders. */
+  /** The worker is connected and ready for instructions. */
   record Ready() implements Report {}
 
   /**
    * A load began.
    *
-   * @param cell the cell
-   * @param version of the value that it will make
-   * @param askedMicros when its caller asked for the lock that it runs under; else when it began
-   * @param atMicros when it began
+   * @param version the version of the value that it will produce
+   * @param askedMicros when its caller requested the lock, or the load itself if there is no lock
    */
   record LoadBegan(String cell, long version, long askedMicros, long atMicros) implements Report {}
 
-  /**
-   * A load ended.
-   *
-   * @param cell the cell
-   * @param version of its value
-   * @param atMicros when it ended
-   * @param failed whether it failed
-   */
   record LoadEnded(String cell, long version, long atMicros, boolean failed) implements Report {}
 
-  /**
-   * Paddock offered a loaded value to Redis.
-   *
-   * @param cell the cell
-   * @param outcome what became of it; UNKNOWN if that is not known
-   */
+  /** Paddock tried to store a loaded value. The outcome is UNKNOWN if Redis did not confirm it. */
   record FillEnded(String cell, String outcome) implements Report {}
 
-  /**
-   * Every caller of a run has asked.
-   *
-   * @param round the run
-   */
+  /** Every caller in this worker has started its first read of the round. */
   record AllAsked(long round) implements Report {}
 
-  /**
-   * A caller holds the lock after SETNX and has not sent EXPIRE yet.
-   *
-   * @param cell the cell
-   */
+  /** A caller holds the lock after SETNX and has not sent EXPIRE yet. */
   record BetweenCommands(String cell) implements Report {}
 
   /**
-   * A run is over.
+   * This worker has finished a round.
    *
-   * @param round the run
-   * @param answers one for each call
-   * @param events how often Paddock's listener was told what in the meantime, by name of the event
-   * @param longestStallMillis for how long the process could not get through to Redis at worst
+   * @param events the number of Paddock events for the cache so far, by type
+   * @param longestStallMillis the longest time that the worker could not reach Redis
    */
   record Answered(
       long round, List<Answer> answers, Map<String, Long> events, long longestStallMillis)
       implements Report {}
 
   /**
-   * What one call got.
+   * The result of one read.
    *
-   * @param askedMicros when it asked
-   * @param answeredMicros when it was answered, or gave up
-   * @param version which load made its value; 0 if it got none
-   * @param loadStartMicros when that load began; 0 if it got none
-   * @param error class of the exception that it got; null if none
+   * @param version identifies the load that produced the value; 0 if there was no value
+   * @param loadStartMicros when that load began; 0 if there was no value
+   * @param error the class name of the exception thrown, or null
    */
   record Answer(
       long askedMicros,
@@ -101,44 +77,28 @@ sealed interface Report {
       long loadStartMicros,
       @Nullable String error) {}
 
-  /**
-   * A value has been stored and has expired since.
-   *
-   * @param cell the cell
-   * @param version its version
-   */
+  /** The reply to {@link Order.Seed} and {@link Order.Put}. */
   record Seeded(String cell, long version) implements Report {}
 
-  /**
-   * An invalidation returned.
-   *
-   * @param cell the cell
-   * @param beganMicros when it was called
-   * @param returnedMicros when it returned
-   */
+  /** The reply to {@link Order.Invalidate}. */
   record Invalidated(String cell, long beganMicros, long returnedMicros) implements Report {}
 
   /**
-   * What is stored.
+   * The reply to {@link Order.Peek}.
    *
-   * @param cell the cell
-   * @param version of the stored value; 0 if none is, {@link #UNREACHABLE} if Redis could not be
-   *     asked
+   * @param version 0 if nothing is stored, or {@link #UNREACHABLE} if the read failed
    */
   record Peeked(String cell, long version) implements Report {
     static final long UNREACHABLE = -1;
   }
 
   /**
-   * Something that a run which is watched shows at once. No experiment looks at it.
+   * An event for the lab's live timeline. It does not affect the experiment's result.
    *
-   * @param cell the cell; for what the coordinator does, the name of the lane it belongs to
-   * @param kind what: the name of one of Paddock's events, or what a recipe, a caller or the
-   *     coordinator did
-   * @param atMicros when
-   * @param sinceMicros when that began which has ended now; 0 if that is not known
-   * @param version the load that it is about; 0 if it is about none
-   * @param detail more about it; null if there is no more
+   * @param cell the cache's name, or the timeline row for an action of the coordinator
+   * @param kind the name of a Paddock event, or of an action by a recipe, caller or the coordinator
+   * @param sinceMicros the start of an event that has a duration, or 0
+   * @param version the related load, or 0
    */
   record Mark(
       String cell,
@@ -149,13 +109,9 @@ sealed interface Report {
       @Nullable String detail)
       implements Report {}
 
-  /**
-   * Something failed that the experiment had not foreseen.
-   *
-   * @param message what
-   */
+  /** The worker failed unexpectedly. */
   record Trouble(String message) implements Report {}
 
-  /** The process has ended. Put into the journal by the coordinator itself. */
+  /** The worker has exited. The coordinator adds this message to the journal itself. */
   record Gone() implements Report {}
 }

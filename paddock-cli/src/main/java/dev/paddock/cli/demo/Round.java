@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One run of callers in some or all processes, as the coordinator follows it. */
+/** The coordinator's handle on one round of reads across the workers. */
 final class Round {
   private final long id;
   private final Journal journal;
@@ -28,25 +28,17 @@ final class Round {
     this.processes = new HashSet<>(processes);
   }
 
-  /**
-   * Returns when the callers were told to ask.
-   *
-   * @return microseconds since 1970
-   */
+  /** Returns the scheduled start of the reads, in epoch microseconds. */
   long startAtMicros() {
     return startAtMicros;
   }
 
-  /**
-   * Expects nothing any more from a process that was killed.
-   *
-   * @param process its number
-   */
+  /** Stops waiting for results from a killed process. */
   void without(int process) {
     processes.remove(process);
   }
 
-  /** Lets callers that ask again and again finish what they are at. */
+  /** Stops the callers after their current read. */
   void stop() {
     processes.forEach(process -> fleet.worker(process).send(new Order.Stop(id)));
   }
@@ -63,11 +55,7 @@ final class Round {
                 : null);
   }
 
-  /**
-   * Tells whether all callers have been answered.
-   *
-   * @return true if so
-   */
+  /** Returns whether all callers have finished. */
   boolean isOver() {
     return answered(journal.entries()) != null;
   }
@@ -84,12 +72,7 @@ final class Round {
     return found.size() < processes.size() ? null : found;
   }
 
-  /**
-   * Waits until all callers are answered.
-   *
-   * @return what became of them
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Waits until all callers have finished, and merges their results. */
   Result await() throws InterruptedException {
     List<Report.Answer> answers = new ArrayList<>();
     Map<String, Long> events = new TreeMap<>();
@@ -103,12 +86,6 @@ final class Round {
     return new Result(answers, events, stall);
   }
 
-  /**
-   * What became of the callers.
-   *
-   * @param answers what they got
-   * @param events how often Paddock told its listener what about this cell so far
-   * @param longestStallMillis for how long a process could not get through to Redis at worst
-   */
+  /** The merged {@link Report.Answered} messages of all workers. */
   record Result(List<Report.Answer> answers, Map<String, Long> events, long longestStallMillis) {}
 }

@@ -18,14 +18,16 @@ final class SaturatingSource {
   private final long timeoutMicros;
   private final long stalledUntilMicros;
 
-  /** How much work each running query has had. */
+  /** The microseconds of work completed for each running query. */
   private final Map<Load, Long> running = new LinkedHashMap<>();
 
   private long nowMicros;
 
   /**
-   * @param workMicros how long a query takes alone
-   * @param stalledUntilMicros before this instant, no query makes progress
+   * Creates the source.
+   *
+   * @param workMicros how long a query takes when it runs alone
+   * @param stalledUntilMicros the time before which no query makes progress
    */
   SaturatingSource(long workMicros, long timeoutMicros, long stalledUntilMicros) {
     this.workMicros = workMicros;

@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A primary with replicas, and Sentinels that replace it. */
+/** A primary with replicas and Sentinels, for failover experiments. */
 final class SentinelServers implements OwnServers.WithStandIns {
-  /** A machine on which all processes start at once may be busy for a second. */
+  /** Long enough to avoid a false failover while all workers start. */
   private static final Duration DOWN_AFTER = Duration.ofSeconds(2);
 
   private final SentinelGroup group;

@@ -7,16 +7,13 @@ package dev.paddock.cli.demo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How large the demo is.
+ * The demo's options.
  *
- * @param processes how many worker processes
- * @param callers how many callers in each of them
- * @param loadMillis how long the aggregation takes
- * @param leaseMillis length of leases and locks
- * @param repeat how often each experiment is run
- * @param redisUri where Redis is; null to start servers
- * @param topology how servers that are started are arranged
- * @param sourceConnections how many loads each process can run concurrently; 0 for no limit
+ * @param callers the number of callers in each process
+ * @param leaseMillis the duration of leases and locks
+ * @param repeat the number of runs per experiment
+ * @param redisUri the user's Redis, or null to start servers with the given topology
+ * @param sourceConnections the maximum number of concurrent loads per process; 0 for no limit
  */
 record Settings(
     int processes,
@@ -29,11 +26,6 @@ record Settings(
     int sourceConnections) {
   static final int SOURCE_CONNECTIONS_MAX = 200;
 
-  /**
-   * Returns how many callers there are in all processes.
-   *
-   * @return their number
-   */
   int allCallers() {
     return processes * callers;
   }

@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source of truth: an aggregation over all votes that takes its time. Reports the begin and the
- * end of each load at once, so that they are known even if the process is killed. If its
- * connections are limited, a load begins only once it has one.
+ * Simulates a slow database query. Reports the start and end of each load immediately, so that they
+ * are known even if the process is killed. If connections are limited, a load starts only once it
+ * has one.
  */
 final class Source {
-  /** What a load throws while the aggregation fails. */
+  /** A simulated query failure. */
   static final class AggregationException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -56,26 +56,13 @@ final class Source {
   private long loads;
   private int connectionsInUse;
 
-  /**
-   * Makes the source of one process.
-   *
-   * @param process number of the process, from 0
-   * @param reports takes the reports
-   * @param marks takes what is only to be looked at
-   */
   Source(int process, Consumer<Report> reports, Consumer<Report.Mark> marks) {
     this.reports = reports;
     this.marks = marks;
     this.firstVersion = (process + 1) * 1_000_000L;
   }
 
-  /**
-   * Shows what a recipe did.
-   *
-   * @param cell with which cell
-   * @param kind what
-   * @param detail more about it; null if there is no more
-   */
+  /** Adds a hand-written recipe's action to the lab's timeline. */
   void mark(Cell cell, String kind, @Nullable String detail) {
     marks.accept(new Report.Mark(cell.name(), kind, WallClock.micros(), 0, 0, detail));
   }
@@ -129,36 +116,16 @@ final class Source {
     }
   }
 
-  /**
-   * Makes a value without the work and without a report, as what an earlier load left behind.
-   *
-   * @return the value
-   */
+  /** Creates a value to seed the cache with, without running or reporting a load. */
   Leaderboard earlier() {
     return leaderboard(nextVersion(), WallClock.micros());
   }
 
-  /**
-   * Runs the aggregation.
-   *
-   * @param cell for which cell
-   * @return the value
-   * @throws AggregationException if it is set to fail
-   * @throws InterruptedException if the thread was interrupted
-   */
   Leaderboard load(Cell cell) throws AggregationException, InterruptedException {
     return load(cell, WallClock.micros());
   }
 
-  /**
-   * Runs the aggregation under a lock.
-   *
-   * @param cell for which cell
-   * @param askedMicros when the lock was asked for
-   * @return the value
-   * @throws AggregationException if it is set to fail
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Runs the query under a lock that was requested at {@code askedMicros}. */
   Leaderboard load(Cell cell, long askedMicros) throws AggregationException, InterruptedException {
     takeConnection();
     try {
@@ -235,7 +202,10 @@ final class Source {
     }
   }
 
-  /** Returns the order that ended the load; null if it has its usual time ahead of it. */
+  /**
+   * Waits while the load is blocked. Returns the instruction that ended it, or null to run it
+   * normally.
+   */
   private Order.@Nullable EndLoad awaitHold(long version) throws InterruptedException {
     lock.lock();
     try {

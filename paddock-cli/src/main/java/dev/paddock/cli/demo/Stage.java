@@ -14,14 +14,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** What an experiment works with: processes that take orders, their reports, and Redis. */
+/** Gives an experiment control of the workers and servers, and access to the workers' messages. */
 final class Stage {
-  /** Enough for an order to reach all processes and for their callers to get ready. */
+  /** Enough time for an instruction to reach all workers and for their callers to get ready. */
   private static final long LEAD_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
 
   private static final int WARM_UPS = 2;
 
-  /** The lane of what is done to servers. */
+  /** The timeline row for server faults. */
   static final String SERVERS = "servers";
 
   private static final long CONTACT_MICROS = TimeUnit.SECONDS.toMicros(30);
@@ -38,16 +38,11 @@ final class Stage {
   private long rounds;
 
   /**
-   * Sets the stage for one run of one experiment.
+   * Creates the context for one run.
    *
-   * @param settings the sizes
-   * @param fleet the processes
-   * @param journal their reports
-   * @param redis a connection of the coordinator's own
-   * @param servers what the demo started; null if Redis is somebody else's
-   * @param prefix what all keys begin with
-   * @param meter counts commands; null if that can't be done
-   * @param suffix makes the names of cells unique
+   * @param servers null if the user supplied the Redis
+   * @param meter null if commands cannot be counted
+   * @param suffix makes the cache names unique to this run
    */
   Stage(
       Settings settings,
@@ -76,13 +71,7 @@ final class Stage {
     return journal;
   }
 
-  /**
-   * Shows something that the coordinator did, if somebody watches.
-   *
-   * @param lane name of the lane that it belongs to
-   * @param kind what
-   * @param detail more about it; null if there is no more
-   */
+  /** Adds an action of the coordinator to a row of the lab's timeline. */
   void mark(String lane, String kind, @Nullable String detail) {
     journal.mark(Journal.COORDINATOR, lane, kind, detail);
   }
@@ -95,12 +84,6 @@ final class Stage {
     return redis;
   }
 
-  /**
-   * Returns the servers, one of which may be killed.
-   *
-   * @return the servers
-   * @throws DemoException if there are none of the kind
-   */
   OwnServers.WithStandIns serversWithStandIns() {
     if (servers instanceof OwnServers.WithStandIns found) {
       return found;
@@ -108,12 +91,6 @@ final class Stage {
     throw new DemoException("no server can be killed here");
   }
 
-  /**
-   * Returns the servers, between which slots may be moved.
-   *
-   * @return the servers
-   * @throws DemoException if there are none of the kind
-   */
   OwnServers.WithSlots serversWithSlots() {
     if (servers instanceof OwnServers.WithSlots found) {
       return found;
@@ -121,12 +98,6 @@ final class Stage {
     throw new DemoException("no slot can be moved here");
   }
 
-  /**
-   * Returns the server whose clock may be moved.
-   *
-   * @return the server
-   * @throws DemoException if there is none of the kind
-   */
   OwnServers.WithClock serverWithClock() {
     if (servers instanceof OwnServers.WithClock found) {
       return found;
@@ -134,11 +105,7 @@ final class Stage {
     throw new DemoException("no server's clock can be moved here");
   }
 
-  /**
-   * Starts what was killed, and lets the processes know.
-   *
-   * @param killed the servers
-   */
+  /** Restarts the killed servers and sends their new PIDs to the workers. */
   void restore(OwnServers.WithStandIns killed) {
     try {
       killed.restore();
@@ -164,7 +131,7 @@ final class Stage {
   }
 
   private void toAll(Order order) {
-    // One that was killed on purpose takes none; one that died by itself shows in the journal.
+    // Skip dead workers. The journal reports any that died unexpectedly.
     fleet.workers().stream().filter(WorkerProcess::isAlive).forEach(worker -> worker.send(order));
   }
 
@@ -174,99 +141,68 @@ final class Stage {
             settings.loadMillis(), uneven, held, failing, outlived, settings.sourceConnections()));
   }
 
-  /** Makes the aggregation take its usual time. */
+  /** Makes loads succeed after the configured load time. */
   void loadsAreUsual() {
     loadsAre(false, false, false, false);
   }
 
-  /** Makes the aggregation take the usual time or up to twice that. */
+  /** Makes loads take between one and two times the configured load time. */
   void loadsAreUneven() {
     loadsAre(true, false, false, false);
   }
 
-  /** Makes loads go no further than their begin until they are let go. */
+  /** Makes loads block as soon as they start, until {@link #letGo}. */
   void loadsAreHeld() {
     loadsAre(false, true, false, false);
   }
 
-  /** Makes loads fail. */
   void loadsFail() {
     loadsAre(false, false, true, false);
   }
 
-  /** Makes loads end only after an invalidation in their time. */
+  /** Makes each load run until it has been invalidated. */
   void loadsAreOutlived() {
     loadsAre(false, false, false, true);
   }
 
-  /**
-   * Ends the hold.
-   *
-   * @param butNot versions of loads that stay held
-   */
+  /** Unblocks all loads except those with the given versions. */
   void letGo(Long... butNot) {
     toAll(new Order.LetGo(List.of(butNot)));
   }
 
-  /**
-   * Has a value stored that has expired when this returns.
-   *
-   * @param strategy whose layout
-   * @param cell where
-   * @return the version of the value
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Stores a value, waits for it to expire, and returns its version. */
   long seedExpired(Strategy strategy, Cell cell) throws InterruptedException {
     fleet.worker(0).send(new Order.Seed(strategy, cell));
     return first("expired value", Report.Seeded.class, r -> r.cell().equals(cell.name())).version();
   }
 
-  /** Has a fresh value stored in a Paddock cache. */
+  /** Stores a fresh value in a Paddock cache. */
   void put(Strategy strategy, Cell cell) throws InterruptedException {
     fleet.worker(0).send(new Order.Put(strategy, cell));
     first("stored value", Report.Seeded.class, r -> r.cell().equals(cell.name()));
   }
 
-  /**
-   * Has all callers of all processes ask at the same instant, once each.
-   *
-   * @param strategy how they read
-   * @param cell what they read
-   * @return the run
-   */
+  /** Starts a round in which every caller reads once, at the same moment. */
   Round askOnce(Strategy strategy, Cell cell) {
     return ask(strategy, cell, settings.callers(), 1, false, WarmUp.NO_HURRY_MILLIS);
   }
 
-  /**
-   * Has all callers ask again and again until the run is stopped.
-   *
-   * @param strategy how they read
-   * @param cell what they read
-   * @return the run
-   */
+  /** Starts a round in which callers keep reading until it is stopped. */
   Round askAgain(Strategy strategy, Cell cell) {
     return ask(strategy, cell, settings.callers(), 1, true, WarmUp.NO_HURRY_MILLIS);
   }
 
-  /**
-   * Has all callers ask at the same instant, once each, and give up after a while.
-   *
-   * @param strategy how they read
-   * @param cell what they read
-   * @param patienceMillis how long they try
-   * @return the run
-   */
+  /** Like {@link #askOnce}, but hand-written recipes give up after the timeout. */
   Round askImpatiently(Strategy strategy, Cell cell, long patienceMillis) {
     return ask(strategy, cell, settings.callers(), 1, false, patienceMillis);
   }
 
-  /** Has all callers start at the same instant and read {@code reads} times each. */
+  /** Starts a round in which every caller reads {@code reads} times. */
   Round askRepeatedly(Strategy strategy, Cell cell, int reads) {
     return ask(strategy, cell, settings.callers(), reads, false, WarmUp.NO_HURRY_MILLIS);
   }
 
-  /** Has each caller read once per period, at a steady rate overall. */
+  /** Starts a round in which each caller reads once per period, for a steady overall rate. */
   Round askSteadily(Strategy strategy, Cell cell, int periodMillis, int seconds) {
     Order.Steady steady = new Order.Steady(periodMillis, TimeUnit.SECONDS.toMillis(seconds));
     return ask(strategy, cell, settings.callers(), 1, false, WarmUp.NO_HURRY_MILLIS, steady);
@@ -294,15 +230,7 @@ final class Stage {
     return new Round(id, journal, fleet, startAtMicros, all);
   }
 
-  /**
-   * Has a value removed.
-   *
-   * @param process by which process
-   * @param strategy by Paddock or by DEL
-   * @param cell where
-   * @return when that was
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Makes a worker invalidate the value, and waits until it has. */
   Report.Invalidated invalidate(int process, Strategy strategy, Cell cell)
       throws InterruptedException {
     int before = invalidations(cell).size();
@@ -319,23 +247,13 @@ final class Stage {
     return journal.all(Report.Invalidated.class, r -> r.cell().equals(cell.name()));
   }
 
-  /**
-   * Tells all processes that an invalidation has returned.
-   *
-   * @param invalidated which one
-   */
+  /** Notifies all workers that an invalidation has completed. */
   void announce(Report.Invalidated invalidated) {
     toAll(new Order.InvalidationReturned(invalidated.beganMicros()));
   }
 
   /**
-   * Looks what Paddock has stored.
-   *
-   * @param process by which process
-   * @param cell where
-   * @return the version; 0 if nothing is stored, {@link Report.Peeked#UNREACHABLE} if Redis could
-   *     not be asked
-   * @throws InterruptedException if the thread was interrupted
+   * Asks a worker for the stored version: 0 if there is none, or {@link Report.Peeked#UNREACHABLE}.
    */
   long storedVersion(int process, Cell cell) throws InterruptedException {
     int before = peeked(cell).size();
@@ -350,13 +268,7 @@ final class Stage {
         .version();
   }
 
-  /**
-   * Waits until each process gets through to Redis.
-   *
-   * @param cell to the server of which key
-   * @throws DemoException if one does not in time
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Waits until every worker can reach the server that holds the cache's key. */
   void awaitContact(Cell cell) throws InterruptedException {
     long givesUpMicros = WallClock.micros() + CONTACT_MICROS;
     for (int process = 0; process < settings.processes(); process++) {
@@ -373,14 +285,7 @@ final class Stage {
     return journal.all(Report.Peeked.class, r -> r.cell().equals(cell.name()));
   }
 
-  /**
-   * Waits for a load to begin.
-   *
-   * @param cell of which cell
-   * @param number which one, from 1
-   * @return the load
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Waits for the cache's nth load to start, counting from 1. */
   Load awaitBegin(Cell cell, int number) throws InterruptedException {
     return journal.await(
         "load number " + number,
@@ -398,12 +303,7 @@ final class Stage {
   }
 
   /**
-   * Waits until loaded values have been offered to Redis.
-   *
-   * @param cell of which cell
-   * @param number how many
-   * @return what became of each, in order
-   * @throws InterruptedException if the thread was interrupted
+   * Waits for {@code number} attempts to store a loaded value, and returns their outcomes in order.
    */
   List<String> awaitFills(Cell cell, int number) throws InterruptedException {
     return journal.await(
@@ -426,14 +326,7 @@ final class Stage {
         what, entries -> journal.all(type, matching).stream().findFirst().orElse(null));
   }
 
-  /**
-   * Finds in which process the first report of a type was made.
-   *
-   * @param what names it
-   * @param type the type
-   * @return number of the process
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Waits for the first message of a type, and returns the number of the worker that sent it. */
   int firstProcess(String what, Class<? extends Report> type) throws InterruptedException {
     return journal.await(
         what,
@@ -453,12 +346,7 @@ final class Stage {
     return Measures.loads(journal.entries(), cell, cutOffMicros);
   }
 
-  /**
-   * Runs what is like what will be measured, with quick loads.
-   *
-   * @param warmUps what to run
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Warms up the workers by running each strategy with very short loads. */
   void warmUp(List<WarmUp> warmUps) throws InterruptedException {
     toAll(new Order.Aggregation(1, false, false, false, false, 0));
     for (WarmUp each : warmUps) {
@@ -477,31 +365,18 @@ final class Stage {
     }
   }
 
-  /** Counts commands from here. */
   void countCommands() throws InterruptedException {
     if (meter != null) {
       meter.begin();
     }
   }
 
-  /**
-   * Returns how many commands the processes sent since {@link #countCommands()}.
-   *
-   * @return their number; null if it is not known
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Returns the number of commands since {@link #countCommands()}, or null if unknown. */
   @Nullable Long commands() throws InterruptedException {
     return meter == null ? null : meter.end();
   }
 
-  /**
-   * Returns how many commands the processes sent, although a server was killed: what that one got
-   * is counted up to its end.
-   *
-   * @param killed host and port of the server
-   * @return their number; null if it is not known
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Like {@link #commands()}, but tolerates the loss of the killed server (host:port). */
   @Nullable Long commandsWithout(String killed) throws InterruptedException {
     return meter == null ? null : meter.endWithout(killed);
   }

@@ -14,15 +14,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures for how long this process could not get through to Redis at worst, for whatever reason:
- * a thread that sleeps for a moment, looks up what is not there, and looks how long that took. A
- * lease that is lost while nothing gets through is lost rightly.
+ * Measures the longest time that this process could not reach Redis, by polling a missing key.
+ * Losing a lease during such a stall is correct behavior.
  *
- * <p>It asks on Paddock's own connection, and for a key of the slot that the experiment is about:
- * in a cluster another master may be well while that one is gone.
+ * <p>The probe uses Paddock's own connection and the same slot as the experiment's key, because
+ * cluster masters fail independently.
  */
 final class StallMeter {
-  /** Names the cache that is asked; what it asks for is no command of the experiment's. */
+  /** The name of the probe's cache, whose commands are excluded from the results. */
   static final String NAME = "contact";
 
   private static final long TICK_MILLIS = 10;
@@ -43,22 +42,13 @@ final class StallMeter {
     thread.start();
   }
 
-  /**
-   * Forgets what was and measures from now on.
-   *
-   * @param cell which key the experiment is about
-   */
+  /** Starts a new measurement against the server that holds the cache's key. */
   void begin(Cell cell) {
     longestNanos.set(0);
     key = "{" + CacheAside.valueKey(prefix, cell) + "}";
   }
 
-  /**
-   * Ends the measurement.
-   *
-   * @return the longest stall since {@link #begin}, in milliseconds; one that goes on counts up to
-   *     now
-   */
+  /** Stops measuring and returns the longest stall since {@link #begin}, in milliseconds. */
   long end() {
     key = null;
     return TimeUnit.NANOSECONDS.toMillis(longestNanos.get());
@@ -83,7 +73,7 @@ final class StallMeter {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (PaddockException e) {
-      // Paddock is closed, as this process is ending: nothing is left to measure.
+      // Paddock was closed because the process is exiting.
       return;
     }
   }
@@ -93,7 +83,7 @@ final class StallMeter {
       contact.lookup(asked);
       return true;
     } catch (StoreException e) {
-      // Asked again, for as long as it takes.
+      // The next tick retries.
       return false;
     }
   }

@@ -13,7 +13,7 @@ interface SteadyTraffic extends Experiment {
   long LOAD_MILLIS = 200;
   long LEASE_MILLIS = 1000;
 
-  /** Returns the name of the pair. */
+  /** Returns the name that selects both the experiment and its control. */
   String pair();
 
   boolean control();

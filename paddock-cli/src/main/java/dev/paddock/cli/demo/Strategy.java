@@ -4,29 +4,29 @@
  */
 package dev.paddock.cli.demo;
 
-/** The ways to read that are compared. */
+/** The read strategies that the demo compares. */
 enum Strategy {
   /** Cache-aside without any protection. */
   UNPROTECTED,
   /** One load at a time in each process. */
   IN_PROCESS,
-  /** A lock by EXISTS, then SET. */
+  /** Locks with EXISTS followed by SET. */
   CHECK_THEN_SET,
-  /** A lock by SETNX, then EXPIRE. */
+  /** Locks with SETNX followed by EXPIRE. */
   SETNX_THEN_EXPIRE,
   /** Cache-aside under a SET NX PX lock, released by compare-and-delete. */
   RECIPE,
   /** Cache-aside under a SET NX PX lock, released by DEL. */
   RECIPE_PLAIN_DEL,
-  /** A lock by SET NX PX, released by DEL. */
+  /** A SET NX PX lock without a cache, released by DEL. */
   PLAIN_DEL,
-  /** A lock by SET NX PX, released by a script that compares the token. */
+  /** A SET NX PX lock without a cache, released by compare-and-delete. */
   TOKEN_RELEASE,
   /** Paddock; callers wait for a fresh value. */
   PADDOCK_FRESH,
-  /** Paddock; callers take a stale value. */
+  /** Paddock; callers accept a stale value. */
   PADDOCK_STALE,
-  /** Paddock; callers wait for as long as a lease lasts, then they are told when to retry. */
+  /** Paddock; callers wait for one lease duration, then get an exception with a retry time. */
   PADDOCK_IMPATIENT,
   /** Paddock; values expire within seconds. */
   PADDOCK_SHORT_TTL,
@@ -39,11 +39,6 @@ enum Strategy {
   /** Paddock; every read is of a new key, under a {@code loadLimit}. */
   PADDOCK_FLEET_LIMIT;
 
-  /**
-   * Tells whether Paddock does it.
-   *
-   * @return false for the recipes
-   */
   boolean isPaddock() {
     return name().startsWith("PADDOCK_");
   }

@@ -207,13 +207,7 @@ final class Table {
     return String.format("%-21s %6s %11s %7s %8s %8s %8s %12s  %s", cells);
   }
 
-  /**
-   * Breaks a text at spaces; a word that is too long is cut.
-   *
-   * @param text the text
-   * @param width characters in a line
-   * @return lines, at least one
-   */
+  /** Wraps text at spaces, splitting words that exceed the width. Returns at least one line. */
   static List<String> wrap(String text, int width) {
     List<String> lines = new ArrayList<>();
     StringBuilder line = new StringBuilder();

@@ -24,11 +24,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A primary dies before a lease has reached its replica, which is promoted: two holders, of whom
- * the resource has to tell the stale one.
+ * An experiment in which a failover loses a lease, so that two clients hold it. Each writes one
+ * fenced and one unfenced value, and the fence must reject the old holder.
  *
- * <p>On servers of its own, started and ended here: a primary with a replica for the lease, and one
- * more that is the resource. Each holder writes two values, one with its token and one without.
+ * <p>The experiment starts its own servers: a primary and replica for the lease, and a third as the
+ * protected resource.
  */
 final class TwoHolders implements Experiment {
   private static final Duration LEASE = Duration.ofMinutes(5);
@@ -72,7 +72,7 @@ final class TwoHolders implements Experiment {
         LeaseLock first = lock(servers.primary())) {
       RedisServerProcess replica = servers.replicas().get(0);
       servers.awaitSync();
-      // From here on the replica hears of nothing: neither of the lease nor of the counter.
+      // Disconnect the replica, so that it receives neither the lease nor the fencing counter.
       replica.console().command("REPLICAOF", "127.0.0.1", "1");
       Lease old = held(first);
       stage.mark(FIRST, "LeaseGranted", token(old));
@@ -102,7 +102,7 @@ final class TwoHolders implements Experiment {
   }
 
   private static LeaseLock lock(RedisServerProcess server) {
-    // It runs here: nothing but a busy machine can keep it from answering.
+    // The server is local, so a slow connection only means that the machine is busy.
     return LeaseLock.newBuilder().store(server.uri()).connectTimeout(CONNECT_MAX).build();
   }
 
@@ -117,12 +117,12 @@ final class TwoHolders implements Experiment {
     return lease.orElseThrow(() -> new DemoException("the lease could not be acquired"));
   }
 
-  /** Under a lease there are holders instead of loads, and nobody asks for a value. */
+  /** Returns the result of a lock experiment, which has no loads or reads to count. */
   static Finding finding(Verdict verdict) {
     return new Finding(0, 0, 0, new Waits(0, 0, 0), null, 0, verdict, null);
   }
 
-  /** What the holders write. */
+  /** The protected resource: a Redis server with one fenced and one unfenced key. */
   private static final class Values implements AutoCloseable {
     private final RedisClient client;
     private final StatefulRedisConnection<byte[], byte[]> connection;

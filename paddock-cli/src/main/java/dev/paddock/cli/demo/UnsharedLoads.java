@@ -13,12 +13,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that runs out before the load ends, while more callers queue for it; see {@link
- * CacheAside.Lock} for why the way of releasing decides. Lease, load times, callers and length of
- * the run are the same for both ways.
+ * An experiment in which callers compete for a lock that expires before their load ends. It runs
+ * with identical settings for each release method; {@link CacheAside.Lock} explains the difference.
  */
 final class UnsharedLoads implements Experiment {
-  /** For how many loads' time callers queue. */
+  /** The duration of the experiment, as a multiple of the load time. */
   static final int LOADS_LONG = 15;
 
   private final String name;

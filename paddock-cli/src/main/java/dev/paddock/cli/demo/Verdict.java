@@ -5,13 +5,11 @@
 package dev.paddock.cli.demo;
 
 /**
- * Whether an experiment came out as expected.
+ * Whether an experiment had its expected outcome.
  *
- * @param met whether it did
- * @param excusable whether all that is wrong is what a process that was held up leads to: a lease
- *     lost, and so more loads, or callers that came too late to load; never so for a value that is
- *     too old, or a caller that got none
- * @param observed what was seen, in words and numbers
+ * @param excusable whether a stalled process could explain the failure, such as an extra load after
+ *     a lost lease; never true for an outdated or missing value
+ * @param observed a description of what happened
  */
 record Verdict(boolean met, boolean excusable, String observed) {
   Verdict(boolean met, String observed) {

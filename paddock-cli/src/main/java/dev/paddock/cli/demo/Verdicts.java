@@ -14,17 +14,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What counts as expected. None of it depends on how fast the machine is, as long as callers that
- * are told to ask at the same instant do so well within one load; bounds on time are generous.
+ * The pass criteria of the experiments. They hold on slow machines too, provided that simultaneous
+ * callers all start well within one load time.
  */
 final class Verdicts {
-  /** Of 100 callers, how many load at least if nothing holds them back. */
+  /** The minimum percentage of callers that are expected to load without protection. */
   static final int UNPROTECTED_PERCENT = 80;
 
-  /** What a busy machine may add to a time that is a sum of lease, load and polls. */
+  /** Added to time limits to allow for a busy machine. */
   static final long GENEROUS_MILLIS = 3000;
 
-  /** Redis counts in milliseconds. */
+  /** Allows for Redis rounding times to milliseconds. */
   private static final long ROUNDING_MICROS = 2000;
 
   private Verdicts() {}
@@ -72,13 +72,7 @@ final class Verdicts {
         lock + "; " + answered + " of " + callers + " callers got a value in " + patience + " ms");
   }
 
-  /**
-   * Finds how many locks can be granted if each is held for a whole lease.
-   *
-   * @param loads the loads that ran under them, in order
-   * @param leaseMillis the lease
-   * @return the largest number
-   */
+  /** Returns how many locks could be granted during these loads if each lasted its full lease. */
   static int locksOnePerLease(List<Load> loads, long leaseMillis) {
     if (loads.isEmpty()) {
       return 0;
@@ -88,14 +82,7 @@ final class Verdicts {
     return (int) ((lastMicros - firstMicros) / (leaseMillis * 1000)) + 1;
   }
 
-  /**
-   * Finds how many loads run at once at most if locks are granted one per lease: as many as leases
-   * fit into the longest load, and one.
-   *
-   * @param loads the loads
-   * @param leaseMillis the lease
-   * @return the largest number
-   */
+  /** Returns the maximum number of concurrent loads if each lock lasts its full lease. */
   static int overlapOnePerLease(List<Load> loads, long leaseMillis) {
     return (int) (longestMicros(loads) / (leaseMillis * 1000)) + 1;
   }
@@ -189,14 +176,12 @@ final class Verdicts {
   }
 
   /**
-   * Judges a holder that was stopped and came back, twice.
+   * Checks both runs of {@link PausedHolder}.
    *
-   * @param loads how many loads there were in all
-   * @param fillAfterNewer what became of its fill after the newer load had stored
-   * @param fillBeforeNewer what became of its fill while the newer load ran
-   * @param newestStored whether in the end the newest load's value was stored, both times
-   * @param older how many later callers got another value than that
-   * @return the verdict
+   * @param fillAfterNewer the outcome of the paused holder's fill after the newer value was stored
+   * @param fillBeforeNewer its outcome while the newer load was still running
+   * @param newestStored whether both runs ended with the newest value stored
+   * @param older the number of later reads that did not return the newest value
    */
   static Verdict paddockPaused(
       int loads, String fillAfterNewer, String fillBeforeNewer, boolean newestStored, int older) {
@@ -270,17 +255,11 @@ final class Verdicts {
   }
 
   /**
-   * Judges a server that was killed and replaced.
+   * Checks the reads during and after a failover.
    *
-   * @param callers how many callers asked, before the kill and again after the replacement
-   * @param loads the loads for those before
-   * @param answers what those before got
-   * @param loadsAfter how many loads there were for those after
-   * @param answersAfter what those after got
-   * @param outdated how many answers were older than an invalidation allows
-   * @param awayMillis how long after the replacement the last process got through to Redis; told,
-   *     and not judged
-   * @return the verdict
+   * @param callers the number of callers in each of the two rounds
+   * @param outdated the number of reads that returned an invalidated value
+   * @param awayMillis how long the workers took to reach the new primary; reported but not checked
    */
   static Verdict paddockFailover(
       int callers,
@@ -323,14 +302,12 @@ final class Verdicts {
   }
 
   /**
-   * Judges a run of the user's own choice by what one would wish for.
+   * Checks a {@link FreeRun}.
    *
-   * @param loads how many loads there were
-   * @param allowed how many there may be
-   * @param answers what callers got
-   * @param retryLater the exception that tells a caller when to try again
-   * @param outdated how many answers were older than an invalidation allows
-   * @return the verdict
+   * @param allowed the maximum number of loads
+   * @param retryLater the name of the exception that counts as an answer, because it gives a retry
+   *     time
+   * @param outdated the number of reads that returned an invalidated value
    */
   static Verdict free(
       int loads, int allowed, List<Report.Answer> answers, String retryLater, int outdated) {
@@ -353,16 +330,13 @@ final class Verdicts {
   }
 
   /**
-   * Judges two holders of one lease.
+   * Checks that fencing rejected the older of two lease holders.
    *
-   * @param both whether both believed that they held it
-   * @param oldToken the token of the first
-   * @param newToken the token of the second
-   * @param accepted whether the fence accepted the second
-   * @param late what the fence said to the first, which wrote after the second
-   * @param fenced the value behind the fence in the end
-   * @param unfenced the value without one in the end
-   * @return the verdict
+   * @param both whether both leases were valid at the same time
+   * @param accepted whether the fence accepted the new holder's write
+   * @param late the outcome of the old holder's later write
+   * @param fenced the final value of the fenced key
+   * @param unfenced the final value of the unfenced key
    */
   static Verdict twoHolders(
       boolean both,
@@ -391,17 +365,11 @@ final class Verdicts {
   }
 
   /**
-   * Judges a lease by quorum whose servers die.
+   * Checks a Redlock lease while servers fail.
    *
-   * @param kept whether it was still held, and refused to others, when it had been renewed by what
-   *     is left
-   * @param outcome how it ended
-   * @param oldToken its token
-   * @param newToken the token of the next holder
-   * @param refusedMillis how long it took to be refused where no majority is left; negative if it
-   *     was granted
-   * @param limitMillis how long it may take
-   * @return the verdict
+   * @param kept whether the lease stayed valid and exclusive on the remaining majority
+   * @param refusedMillis how long an acquire took to fail without a majority; negative if it
+   *     succeeded
    */
   static Verdict lostMinority(
       boolean kept,
@@ -425,23 +393,15 @@ final class Verdicts {
             + (refusedMillis < 0 ? "GRANTED" : "refused after " + refusedMillis + " ms"));
   }
 
-  /** When the load after a failed one began. */
+  /** When a load started, relative to the failed load before it. */
   enum NextLoad {
-    /** After the cool-down. */
     IN_TIME,
-    /** In the cool-down. */
     TOO_SOON,
-    /** Before the failed one had ended, so without its lease. */
+    /** The failed load was still running, so it must have lost its lease. */
     BESIDE
   }
 
-  /**
-   * Finds when loads began after failed ones.
-   *
-   * @param loads the loads of one cell, in order
-   * @param coolDownMillis the cool-down
-   * @return the cases that occurred
-   */
+  /** Classifies each load that followed a failed one. The loads must be in start order. */
   static Set<NextLoad> nextLoads(List<Load> loads, long coolDownMillis) {
     Set<NextLoad> found = EnumSet.noneOf(NextLoad.class);
     for (int i = 1; i < loads.size(); i++) {
@@ -459,16 +419,13 @@ final class Verdicts {
   }
 
   /**
-   * Judges a source that fails for a while.
+   * Checks the {@link FailingSource} experiment.
    *
-   * @param callers how many callers asked while there was no value
-   * @param cold what they got
-   * @param staleExpected how many callers asked while there was a stale value
-   * @param stale how many of them got it
-   * @param recovered how many callers got a fresh value in the end, of both kinds
-   * @param loads the loads of both cells
-   * @param coolDownMillis the cool-down
-   * @return the verdict
+   * @param cold the reads made while the cache was empty
+   * @param staleExpected the number of reads made while it held a stale value
+   * @param stale how many of those returned the stale value
+   * @param recovered the number of fresh reads after recovery, in both caches
+   * @param loads the loads of each cache
    */
   static Verdict paddockFailing(
       int callers,
@@ -502,12 +459,7 @@ final class Verdicts {
         served && apart && alone, served && apart && !alone, String.join("; ", parts));
   }
 
-  /**
-   * Says why a run counts, and those before it do not.
-   *
-   * @param run which run this is, from 2
-   * @return a remark
-   */
+  /** Returns the remark for a run whose earlier attempts were discarded because of stalls. */
   static String heldUpBefore(int run) {
     return "run "
         + run
@@ -516,13 +468,7 @@ final class Verdicts {
         + " not count, as the machine was too busy";
   }
 
-  /**
-   * Says that no run could show what was to be seen.
-   *
-   * @param runs how many there were
-   * @param millis for how long a process was held up in the last one
-   * @return a remark
-   */
+  /** Returns the remark for an experiment that stalled in every attempt. */
   static String allHeldUp(int runs, long millis) {
     return "inconclusive, the machine is too busy: a process stalled in each of "
         + runs

@@ -12,23 +12,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long callers waited beyond the load that made their value: the time from question to answer,
- * less the part of it in which that load ran. So a caller that waited for just that load waited for
- * 0 ms, and so did one whose value was there. Percentiles are by nearest rank.
- *
- * @param p50 half of the callers waited no longer than this many milliseconds
- * @param p99 99 of 100 callers waited no longer
- * @param max nobody waited longer
+ * Nearest-rank percentiles of the callers' waits, in milliseconds. A wait is the response time
+ * minus its overlap with the load that produced the value. It is therefore about 0 both for a hit
+ * and for a caller that waited only for the load.
  */
 record Waits(long p50, long p99, long max) {
 
-  /**
-   * Works the waits out.
-   *
-   * @param answers what callers got
-   * @param loads the loads that ran
-   * @return the waits; all 0 without answers
-   */
+  /** Computes the percentiles, which are all 0 if there were no reads. */
   static Waits of(Collection<Report.Answer> answers, List<Load> loads) {
     Map<Long, Load> byVersion = new HashMap<>();
     loads.forEach(load -> byVersion.put(load.version(), load));

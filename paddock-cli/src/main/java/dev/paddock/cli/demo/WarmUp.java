@@ -10,29 +10,21 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * One way to read that is tried before anything is measured, so that loading of classes and the
- * first connection are over.
+ * A round of reads that loads classes and opens connections before measurements begin.
  *
- * @param strategy how callers read
- * @param callers how many of them in each process
- * @param patienceMillis how long a recipe tries before it gives up
+ * @param callers the number of callers in each process
+ * @param patienceMillis how long a hand-written recipe retries before it gives up
  */
 record WarmUp(Strategy strategy, int callers, long patienceMillis) {
   /** Longer than any experiment may take. */
   static final long NO_HURRY_MILLIS = 600_000;
 
-  /** Under a lock callers load one after another: many would take long, and warm nothing more. */
+  /** A lock serializes its callers, so more of them would only slow the warm-up down. */
   private static final int CALLERS_OF_A_LOCK = 2;
 
   private static final long PATIENCE_WITH_A_LOCK_MILLIS = 300;
 
-  /**
-   * Finds what to try.
-   *
-   * @param experiments what is going to be run
-   * @param settings the sizes
-   * @return one for each kind of reading that the experiments use
-   */
+  /** Returns the warm-up rounds that cover the experiments' strategies. */
   static List<WarmUp> of(Collection<Experiment> experiments, Settings settings) {
     Set<Strategy> strategies = EnumSet.noneOf(Strategy.class);
     experiments.forEach(
@@ -47,7 +39,7 @@ record WarmUp(Strategy strategy, int callers, long patienceMillis) {
         .toList();
   }
 
-  /** Those of a kind share most of their code. */
+  /** Maps strategies that share most of their code to a single one to warm up. */
   private static Strategy standIn(Strategy strategy) {
     return switch (strategy) {
       case UNPROTECTED, IN_PROCESS -> Strategy.UNPROTECTED;

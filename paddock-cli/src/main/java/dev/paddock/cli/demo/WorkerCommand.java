@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /**
- * One process of the fleet: takes orders from standard input and reports on standard output, a line
- * of JSON each. Ends when its input does, so none is left behind by a coordinator that died.
+ * A demo worker. It reads instructions from standard input and writes messages to standard output,
+ * one line of JSON each. It exits when its input ends, so it cannot outlive the coordinator.
  */
 @Command(name = "worker", hidden = true)
 public final class WorkerCommand implements Callable<Integer> {
-  /** All processes start at once, on a machine that may have few cores. */
+  /** Generous, because all workers start together, possibly on few cores. */
   private static final Duration CONNECT_MAX = Duration.ofSeconds(30);
 
   private static final long SEED_AGAIN_MILLIS = 20;
@@ -55,13 +55,10 @@ public final class WorkerCommand implements Callable<Integer> {
             return thread;
           });
 
-  /** Makes the command. */
-  public WorkerCommand() {}
-
   @Override
   public Integer call() throws InterruptedException {
     PrintStream output = System.out;
-    // Whatever else prints must not get between the reports.
+    // Keep other output out of the JSON stream.
     System.setOut(System.err);
     Instructions<Order> orders =
         Instructions.hear(
@@ -107,7 +104,7 @@ public final class WorkerCommand implements Callable<Integer> {
     if (cellsOfManyKeys.contains(event.cache())) {
       return;
     }
-    // What the stall meter asks for, and what it takes to set up, is no part of the experiment.
+    // The stall meter's probes and the seeding of the cache are not part of the experiment.
     if (watched
         && !event.cache().equals(StallMeter.NAME)
         && !event.cache().equals(beingSeeded.get())) {
@@ -132,7 +129,7 @@ public final class WorkerCommand implements Callable<Integer> {
     return counts;
   }
 
-  /** Carries orders out, on connections that are open. */
+  /** Executes the coordinator's instructions. */
   private final class Worker {
     private final PrintStream output;
     private final Source source;
@@ -249,13 +246,16 @@ public final class WorkerCommand implements Callable<Integer> {
       send(output, new Report.Seeded(seed.cell().name(), value.version()));
     }
 
-    /** Until it is: the coordinator knows how long is too long, and ends this process then. */
+    /**
+     * Tries to seed the cache. The caller retries until the coordinator's deadline ends this
+     * process.
+     */
     private boolean isSeeded(Order.Seed seed, Leaderboard value) throws InterruptedException {
       try {
         reading(seed.strategy()).seedExpired(seed.cell(), value);
         return true;
       } catch (StoreException e) {
-        // A busy machine. Nothing is measured yet.
+        // The machine is probably busy. Retrying is harmless, because measurement has not begun.
         return false;
       }
     }

@@ -11,7 +11,7 @@ import dev.paddock.testkit.internal.WallClock;
 import java.io.IOException;
 import java.io.PrintStream;
 
-/** A worker as the coordinator sees it. */
+/** The coordinator's handle on a worker process. */
 final class WorkerProcess {
   private final int number;
   private final Journal journal;
@@ -23,15 +23,7 @@ final class WorkerProcess {
     this.process = process;
   }
 
-  /**
-   * Starts a worker: the same program in another process.
-   *
-   * @param hello its first order
-   * @param journal takes its reports
-   * @param complaints takes what it prints besides
-   * @return the worker, which is not ready yet
-   * @throws IOException if it can't be started
-   */
+  /** Starts a worker JVM without waiting for it to be ready. */
   static WorkerProcess start(Order.Hello hello, Journal journal, PrintStream complaints)
       throws IOException {
     int number = hello.process();
@@ -77,49 +69,32 @@ final class WorkerProcess {
     }
   }
 
-  /**
-   * Kills it (SIGKILL).
-   *
-   * @throws InterruptedException if the thread was interrupted
-   */
   void kill() throws InterruptedException {
     long atMicros = WallClock.micros();
     process.kill();
     journal.mark(number, "", "Killed", atMicros, "SIGKILL");
   }
 
-  /**
-   * Stops it (SIGSTOP).
-   *
-   * @throws IOException if that can't be done
-   */
   void pause() throws IOException {
     process.pause();
     journal.mark(number, "", "Paused", "SIGSTOP");
   }
 
-  /**
-   * Lets it go on after {@link #pause()} (SIGCONT).
-   *
-   * @throws IOException if that can't be done
-   * @throws InterruptedException if the thread was interrupted
-   */
   void resume() throws IOException, InterruptedException {
     journal.mark(number, "", "Resumed", "SIGCONT");
     process.resume();
   }
 
-  /** Asks it to end. */
   void sayGoodbye() {
     process.sayGoodbye(Json.write(new Order.Bye()));
   }
 
-  /** Waits for its end, and kills it if that takes too long. */
+  /** Waits for the worker to exit, and kills it if that takes too long. */
   void awaitEnd() {
     process.awaitEnd();
   }
 
-  /** Ends it without delay. */
+  /** Kills the worker without waiting for it. */
   void destroy() {
     process.destroy();
   }

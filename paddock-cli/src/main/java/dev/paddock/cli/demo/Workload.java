@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
-/** What callers do in an experiment, which decides whether two results can be compared. */
+/** The traffic pattern of an experiment. Only results with the same workload are comparable. */
 enum Workload {
   HERD("Cache stampede", "One key expires and every caller reads it once, all at the same moment."),
   FAULTS(

@@ -16,7 +16,7 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
   /** Redis 6 rejects an ACL that names these. */
   private static final Set<String> SHARDED = Set.of("+spublish", "+ssubscribe", "+sunsubscribe");
 
-  /** The rules, with PREFIX still in them. */
+  /** Returns the rules with their PREFIX placeholder. */
   List<String> templates() {
     return Stream.concat(
             Stream.of(Feature.COMMON), features.stream().sorted().map(feature -> feature.rules))
@@ -33,7 +33,10 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
         prefix.replaceAll("[*?\\[\\]\\\\]", "\\\\$0").replaceAll("[\\p{Cntrl} \"']", "?"));
   }
 
-  /** The command for redis-cli. It sets no password, so pasting it opens no access by itself. */
+  /**
+   * Returns the ACL SETUSER command. It sets no password, so running it does not yet let anyone log
+   * in.
+   */
   String command() {
     List<String> rules =
         templates().stream()
@@ -48,7 +51,10 @@ record Acl(Set<Feature> features, List<String> prefixes, boolean shardedChannels
         .collect(Collectors.joining(" ", "ACL SETUSER paddock on resetchannels ", ""));
   }
 
-  /** Without notifications waiters still poll, but near caches and tags serve outdated values. */
+  /**
+   * Returns the severity of broken pub/sub. Waiters can poll instead, but near caches and tags
+   * would serve outdated values.
+   */
   Finding.Level withoutNotifications() {
     return features.contains(Feature.NEAR_CACHE) || features.contains(Feature.TAGS)
         ? Finding.Level.FAULT

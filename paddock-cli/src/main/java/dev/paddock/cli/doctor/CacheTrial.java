@@ -114,7 +114,7 @@ final class CacheTrial {
         trial.await(store.read(key)) instanceof ReadReply.Missing, "the value is still there");
   }
 
-  /** Closing the store ends the subscriptions. */
+  /** Checks that an invalidation arrives by pub/sub. Closing the store ends the subscriptions. */
   private void notification() throws ExecutionException, InterruptedException, TimeoutException {
     CompletableFuture<StoreKey> arrived = new CompletableFuture<>();
     Trial.expect(

@@ -31,7 +31,15 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Finds and connects to the servers behind an address, and reports problems with the topology. */
+/**
+ * Finds and connects to the servers behind an address, and checks the topology.
+ *
+ * <p>Warnings: an unreachable replica or seed node, fewer than three Sentinels, a failed replica,
+ * or a cluster master without a replica.
+ *
+ * <p>Faults: any other server is unreachable or rejects the credentials, the Sentinels disagree or
+ * do not know the primary, a cluster master has failed, or a node has no address.
+ */
 final class Discovery {
   private static final int CLOCK_READINGS = 9;
   private static final List<String> SETTINGS =
@@ -43,7 +51,7 @@ final class Discovery {
   private final LettuceServers servers;
   private final Map<RedisURI, Open> open = new LinkedHashMap<>();
 
-  /** What a server is there for: what it means, and what helps, when it can't be used. */
+  /** A server's role, which determines the severity and the advice if it is unreachable. */
   private enum Part {
     PRIMARY("until it is reachable, each process loads independently and no lease is granted"),
     REPLICA(
@@ -69,7 +77,7 @@ final class Discovery {
     }
   }
 
-  /** A server that answers, and what it said so far. */
+  /** A connected server and the facts collected from it so far. */
   record Open(
       String address, StatefulRedisConnection<byte[], byte[]> connection, NodeFacts facts) {}
 
@@ -274,7 +282,8 @@ final class Discovery {
           state.get("cluster_size"));
     }
     for (RedisClusterNode node : nodes) {
-      // A node that has met no other knows no host of its own, and others may have lost one's.
+      // The URI is null if the node has not met another node yet, or the cluster has lost its
+      // address.
       RedisURI uri = node.getUri();
       boolean myself = node.is(RedisClusterNode.NodeFlag.MYSELF);
       String address =
@@ -318,7 +327,9 @@ final class Discovery {
     }
   }
 
-  /** Connects and asks what it says of itself; null, and a fault, if it can't be used. */
+  /**
+   * Connects to a server and collects its facts. On failure, records a finding and returns null.
+   */
   private @Nullable Open visit(RedisURI uri, String address, Part part) {
     screen.progress("asking " + address);
     try {
@@ -360,8 +371,8 @@ final class Discovery {
   }
 
   /**
-   * What a server tells of itself; nothing where the user may not ask, or the service has no such
-   * command.
+   * Runs a query. Returns an empty map on error, and records a fault unless the command is merely
+   * denied or unsupported.
    */
   private Map<String, String> told(String address, Supplier<Map<String, String>> asking) {
     try {
@@ -400,12 +411,14 @@ final class Discovery {
           .filter(exists -> exists)
           .count();
     } catch (RedisCommandExecutionException e) {
-      // No right to SCRIPT.
+      // The user lacks permission for SCRIPT EXISTS.
       return null;
     }
   }
 
-  /** The reading with the shortest round trip, which is the surest. */
+  /**
+   * Reads the server's clock several times and returns the reading with the shortest round trip.
+   */
   static @Nullable ClockReading clock(StatefulRedisConnection<byte[], byte[]> connection) {
     ClockReading best = null;
     try {
@@ -424,7 +437,7 @@ final class Discovery {
         }
       }
     } catch (RedisCommandExecutionException e) {
-      // No right to TIME: nothing of Paddock's would work, which connecting shows.
+      // TIME is denied, which the permission check reports.
       return best;
     }
     return best;

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock doctor}. */
+/** Implements the {@code paddock doctor} command. */
 @Command(
     name = "doctor",
     description = {
@@ -127,14 +127,11 @@ public final class DoctorCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print JSON instead of text")
   private boolean json;
 
-  /** Makes the command. */
-  public DoctorCommand() {}
-
   /**
-   * What is printed as JSON.
+   * The JSON output.
    *
-   * @param redis what was looked at, without credentials
-   * @param level the worst of all findings
+   * @param redis the address that was checked, without credentials
+   * @param level the most severe level among the findings
    */
   record Report(
       String redis,
@@ -199,7 +196,8 @@ public final class DoctorCommand implements Callable<Integer> {
   }
 
   /**
-   * Findings by their servers: what is the same on several is there once, under all their names.
+   * Groups findings by server. A finding shared by several servers appears once, under all their
+   * names.
    */
   static Map<String, List<Finding>> sections(List<Finding> findings) {
     Map<Finding, Set<String>> nodes = new LinkedHashMap<>();
@@ -215,7 +213,9 @@ public final class DoctorCommand implements Callable<Integer> {
     return sections;
   }
 
-  /** Measured values are a server's own, even where two of them are equal. */
+  /**
+   * Removes the server name so that equal findings can be merged. Measurements are never merged.
+   */
   private static Finding common(Finding finding) {
     return finding.check().equals("latency") || finding.check().equals("clock")
         ? finding

@@ -31,13 +31,10 @@ final class Examination {
   private static final long PING_NANOS_MAX = Duration.ofSeconds(5).toNanos();
 
   /**
-   * What to do.
+   * The doctor's options.
    *
-   * @param commandTimeout of the application
-   * @param acl the chosen features and key prefixes
-   * @param readOnly whether to skip everything that writes
-   * @param pings how many PINGs are measured
-   * @param scanKeys how many keys of each server are looked at, at most about
+   * @param commandTimeout the application's timeout, against which latency is assessed
+   * @param scanKeys the approximate maximum number of keys to scan on each server
    */
   record Settings(
       Address address,
@@ -157,8 +154,8 @@ final class Examination {
         CacheTrial.run(trial, settings, prefix);
       }
     }
-    // A Redlock client would start to readmit servers that do not vote, which is no job for a
-    // check.
+    // A Redlock client would try to readmit the non-voting servers, and a check must not change the
+    // group.
     boolean degradedRedlock =
         judge.findings().stream()
             .anyMatch(
@@ -175,7 +172,10 @@ final class Examination {
     }
   }
 
-  /** Whether people have named this server, so that it has to be a primary. */
+  /**
+   * Returns whether the user gave this server's address directly, in which case it must be a
+   * primary.
+   */
   private boolean isNamed(Open one) {
     return !one.facts().isCluster()
         && settings.address().named().stream()
@@ -220,7 +220,7 @@ final class Examination {
         facts.scripts());
   }
 
-  /** The rate of a clock takes two readings that are some time apart. */
+  /** Waits until enough time has passed since the first clock readings to measure drift. */
   private void awaitRate(List<Open> all) throws InterruptedException {
     long last =
         all.stream()
@@ -272,7 +272,9 @@ final class Examination {
     }
   }
 
-  /** Whether a majority of the servers of a Redlock votes. */
+  /**
+   * Checks the Redlock's servers. A non-voting server is a warning, and a lost majority is a fault.
+   */
   private void standing() {
     int voting = 0;
     try (LeaseLock lock =

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What Redis is used for, with the ACL rules that each use needs. PREFIX is the key prefix. */
+/** A feature that {@code --for} accepts, with its ACL rules. PREFIX stands for the key prefix. */
 enum Feature {
   CACHE(
       "~PREFIX* ~pdk:{*}:PREFIX* &pdk:{*}:PREFIX* &pdk:changes:PREFIX* +get +mget"
@@ -96,7 +96,7 @@ enum Feature {
         "must be any of " + String.join(", ", new Options()) + ", is \"" + name + "\"");
   }
 
-  /** The names, for help and completion. */
+  /** Lists the feature names for help and shell completion. */
   static final class Options implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {

@@ -5,13 +5,11 @@
 package dev.paddock.cli.doctor;
 
 /**
- * One thing that was looked at.
+ * The result of one check.
  *
- * @param level how it is
- * @param check what was looked at, one word
- * @param node the server, or empty for all of them together
- * @param text what was found
- * @param advice what to do; empty if nothing
+ * @param check the check's one-word name
+ * @param node the server, or empty for the whole deployment
+ * @param advice the suggested fix, or empty
  */
 record Finding(Level level, String check, String node, String text, String advice) {
   enum Level {

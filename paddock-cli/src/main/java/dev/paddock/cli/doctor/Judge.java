@@ -16,15 +16,18 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What measured facts mean for caches and for leases. */
+/** Checks the facts collected from servers against the needs of caches and leases. */
 final class Judge {
-  /** What leases allow for clocks that run at different rates: one per cent. */
+  /** Leases tolerate a clock drift of up to 1%. */
   private static final double RATE_PPM_MAX = 10_000;
 
-  /** By how much the clocks of servers may differ for tags, unless the cache says otherwise. */
+  /** The default tagSkew: the clock difference between servers that tag invalidation tolerates. */
   private static final long TAG_SKEW_MICROS = 100_000;
 
-  /** No failover is faster: by less, tokens stay in order. */
+  /**
+   * A failover takes at least this long, so a smaller clock difference cannot reorder fencing
+   * tokens.
+   */
   private static final long FAILOVER_MICROS = 1_000_000;
 
   private static final long HOST_MICROS = 1_000_000;
@@ -32,7 +35,7 @@ final class Judge {
   private static final long LAG_SECONDS_BAD = 10;
   private static final long BEHIND_BYTES = 1 << 20;
 
-  /** A twentieth of the command time-out is far enough below it. */
+  /** Latency is a warning once it reaches the command timeout divided by this number. */
   private static final int LATENCY_PART = 20;
 
   private static final int FULL_PERCENT = 90;
@@ -44,14 +47,6 @@ final class Judge {
   private final Duration commandTimeout;
   private final List<Finding> findings = new ArrayList<>();
 
-  /**
-   * Judges for what Redis is used for.
-   *
-   * @param caches for values
-   * @param leases for leases by name
-   * @param redlock for leases by a majority
-   * @param commandTimeout of the application
-   */
   Judge(boolean caches, boolean leases, boolean redlock, Duration commandTimeout) {
     this.commandTimeout = commandTimeout;
     this.caches = caches;
@@ -75,11 +70,11 @@ final class Judge {
     findings.add(Finding.fault(check, node, text, advice));
   }
 
-  /** Takes what was found elsewhere. */
   void add(Finding finding) {
     findings.add(finding);
   }
 
+  /** Warns about servers older than Redis 6. */
   void version(NodeFacts node) {
     String version = node.text("redis_version");
     String valkey = node.text("valkey_version");
@@ -96,7 +91,10 @@ final class Judge {
     }
   }
 
-  /** Whether the server that was named can take what it is for. */
+  /**
+   * Checks that the server can take writes. It is a fault if it is still loading, is unexpectedly a
+   * replica, or is a cluster node in a Redlock. A Redlock server with replicas is a warning.
+   */
   void role(NodeFacts node, boolean mayBeReplica) {
     if (node.number("loading", 0) != 0) {
       fault(
@@ -139,7 +137,10 @@ final class Judge {
     }
   }
 
-  /** A primary's view of its replicas. */
+  /**
+   * Checks a primary's replicas. A lag of 2 s or over 1 MiB is a warning, and a lag of 10 s or an
+   * unfinished sync is a fault. For leases, {@code min-replicas-to-write 0} is also a warning.
+   */
   void replicas(NodeFacts primary) {
     long offset = primary.number("master_repl_offset", 0);
     for (Replica replica : primary.replicas()) {
@@ -176,7 +177,7 @@ final class Judge {
     }
   }
 
-  /** A replica's view of its primary. */
+  /** Reports a fault if a replica is disconnected from its primary. */
   void link(NodeFacts replica) {
     if (!replica.isReplica()) {
       return;
@@ -195,6 +196,10 @@ final class Judge {
     }
   }
 
+  /**
+   * Warns if leases have no append-only file, or caches have only snapshots. A failed write to disk
+   * is a fault.
+   */
   void persistence(NodeFacts node) {
     String address = node.address();
     if (node.text("aof_enabled").isEmpty()) {
@@ -261,6 +266,10 @@ final class Judge {
     }
   }
 
+  /**
+   * Warns if caches have no maxmemory, or a server that cannot evict is 90% full. An eviction
+   * policy that can remove leases is a fault.
+   */
   void memory(NodeFacts node) {
     String address = node.address();
     String policy = node.text("maxmemory_policy");
@@ -321,6 +330,7 @@ final class Judge {
     return String.format(Locale.ROOT, "%.1f MiB", bytes / 1024.0 / 1024);
   }
 
+  /** Warns if the p99 of PING reaches 5% of the command timeout. Reaching all of it is a fault. */
   void latency(NodeFacts node) {
     List<Long> pings = node.pingNanos();
     if (pings.isEmpty()) {
@@ -355,6 +365,7 @@ final class Judge {
     }
   }
 
+  /** Warns if the server has cached more than 500 scripts. */
   void scripts(NodeFacts node) {
     Long cached = node.scripts();
     long all = node.number("number_of_cached_scripts", -1);
@@ -378,6 +389,9 @@ final class Judge {
     }
   }
 
+  /**
+   * Warns about unexpected TTLs or an incomplete scan. A missing TTL or a wrong type is a fault.
+   */
   void keys(String address, KeyCounts keys) {
     boolean good = true;
     if (!keys.endless().isEmpty()) {
@@ -443,7 +457,7 @@ final class Judge {
     }
   }
 
-  /** The slots of a cluster, and who has them. */
+  /** Reports a fault if the cluster is down or has unassigned slots. */
   void slots(
       String address,
       BitSet missing,
@@ -483,7 +497,6 @@ final class Judge {
     return text.toString();
   }
 
-  /** A server of a Redlock that does not vote. */
   void votesNot(String node, String error) {
     warn("redlock", node, error, whatHelpsToVote(error));
   }
@@ -493,7 +506,7 @@ final class Judge {
       return "it rejoins automatically one longestLease after its start, if a client is"
           + " running and a majority votes";
     }
-    // What else is wrong with a server is told with what to do.
+    // The other errors already include advice.
     return error.contains("could not be reached")
             || error.startsWith("no answer")
             || error.startsWith("not sent")
@@ -516,7 +529,11 @@ final class Judge {
     };
   }
 
-  /** Clocks against each other, against this host, and their rates. */
+  /**
+   * Checks the clocks, allowing half a round trip for measurement error. It is a warning if servers
+   * differ by over 100 ms from each other, or by over 1 s from this host. It is a fault if a clock
+   * drifts by over 1%, or if servers other than a Redlock's differ by over 1 s.
+   */
   void clocks(List<NodeFacts> nodes) {
     for (NodeFacts node : nodes) {
       ClockReading clock = node.clock();
@@ -624,7 +641,7 @@ final class Judge {
     return String.format(Locale.ROOT, "%.1f ms", micros / 1e3);
   }
 
-  /** One server under two names has two votes. */
+  /** Reports a fault if a Redlock lists a server twice, which would give it two votes. */
   void twice(List<NodeFacts> nodes) {
     Map<String, String> seen = new HashMap<>();
     for (NodeFacts node : nodes) {
@@ -642,7 +659,7 @@ final class Judge {
     }
   }
 
-  /** A check that was left out must not pass for one that went well. */
+  /** Warns that a check was skipped, so that it is not mistaken for one that passed. */
   void unasked(String check, String address, String command) {
     warn(
         check,

@@ -9,18 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a scan of one server's keys has found.
+ * The result of scanning one server's keys. The lists hold only the first few examples.
  *
- * @param found how many keys there are of each kind
- * @param looked about how many keys were looked at
- * @param all how many there are
- * @param complete whether all were looked at
- * @param endless keys that have no TTL and should, some of them
- * @param endlessCount how many those are
- * @param tooLong keys that last longer than their kind may, some of them
- * @param tooLongCount how many those are
- * @param ending keys with a TTL that must not go by themselves, some of them
- * @param foreign keys of another type than their kind's, some of them
+ * @param found the number of Paddock's keys of each kind
+ * @param looked the approximate number of keys scanned
+ * @param endless keys that should have a TTL but have none
+ * @param tooLong keys whose TTL is longer than Paddock would set
+ * @param ending keys that have a TTL but must never expire
+ * @param foreign keys of the wrong Redis type
  */
 record KeyCounts(
     Map<StoredForm.Role, Long> found,

@@ -21,15 +21,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
-/** Looks at Paddock's own keys on one server, no more than so many, a batch at a time. */
+/** Scans Paddock's internal keys on one server for wrong types and TTLs. */
 final class KeyScan {
   private static final int BATCH = 1_000;
   private static final int NAMED_MAX = 3;
 
-  /** The longest lease of any store, and of any cache: the options go no further. */
+  /** The longest lease duration that Paddock accepts. */
   private static final Duration LEASE_MAX = Duration.ofDays(1);
 
-  /** A record is kept for ten times its lease. */
+  /** A fill lease's key is kept for ten times the lease duration. */
   private static final Duration RECORD_MAX = Duration.ofDays(10);
 
   private final String address;
@@ -95,7 +95,7 @@ final class KeyScan {
     StoredKey stored = StoredForm.key(key);
     Role role = stored.role();
     if (millis == -2 || type.equals("none")) {
-      // It has gone since.
+      // The key was removed after SCAN returned it.
       return;
     }
     found.merge(role, 1L, Long::sum);

@@ -53,7 +53,7 @@ final class LeaseTrial {
                     () -> new StoreException("a free lease was not granted", null, false))) {
       ExtensionOutcome extended = lease.extend();
       LeaseOutcome released = lease.release();
-      // Fencing counters have no TTL. One that this trial created and nobody used since can go.
+      // Fencing counters never expire, so delete a counter that only this trial has used.
       for (var primary : withoutCounter) {
         RawCommands.send(
             primary,
@@ -72,7 +72,7 @@ final class LeaseTrial {
     try {
       return primary.sync().get(key.getBytes(UTF_8)) == null;
     } catch (RedisException e) {
-      // The slot is another node's, or the trial is about to report the cause.
+      // Either another cluster node owns the key, or the trial will report the same error.
       return false;
     }
   }

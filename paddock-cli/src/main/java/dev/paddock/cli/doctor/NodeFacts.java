@@ -10,15 +10,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one server said of itself, and what was measured at it.
+ * The state and measurements of one server.
  *
- * @param address host and port
- * @param info all of INFO
- * @param settings what CONFIG GET told; empty where the user may not ask
- * @param clock the best of some readings at the beginning; null if there is none
- * @param clockLater the same at the end
- * @param pingNanos round trips of PING, in ascending order
- * @param scripts how many of the scripts that Paddock sends are cached; null if that can't be asked
+ * @param info the fields of INFO
+ * @param settings the results of CONFIG GET, or empty if it is denied
+ * @param clock the clock reading at the start of the checks, or null if TIME failed
+ * @param clockLater a second reading, for measuring drift
+ * @param pingNanos the PING round-trip times, in ascending order
+ * @param scripts how many of Paddock's scripts are cached, or null if unknown
  */
 record NodeFacts(
     String address,
@@ -55,7 +54,7 @@ record NodeFacts(
     try {
       return Long.parseLong(text(name));
     } catch (NumberFormatException e) {
-      // Not told, or told in another form: not known.
+      // The field is missing or not a number.
       return otherwise;
     }
   }
@@ -73,7 +72,7 @@ record NodeFacts(
     return info.getOrDefault("server_mode", info.getOrDefault("redis_mode", ""));
   }
 
-  /** The replicas that a primary knows. */
+  /** Returns the replicas that this primary lists in INFO. */
   List<Replica> replicas() {
     return info.keySet().stream()
         .filter(name -> name.matches("slave[0-9]+"))
@@ -83,9 +82,9 @@ record NodeFacts(
   }
 
   /**
-   * A replica as its primary sees it.
+   * A replica, as its primary reports it.
    *
-   * @param lagSeconds since it was heard last; -1 if that is not told
+   * @param lagSeconds the time since its last acknowledgment, or -1 if unknown
    */
   record Replica(String host, int port, String state, long offset, long lagSeconds) {
     static Replica parse(String text) {
@@ -108,7 +107,7 @@ record NodeFacts(
       try {
         return text == null ? otherwise : Long.parseLong(text);
       } catch (NumberFormatException e) {
-        // Told in another form: not known.
+        // Treat a malformed field as missing.
         return otherwise;
       }
     }

@@ -21,7 +21,9 @@ import java.util.UUID;
 /**
  * Finds the ACL rules that a user lacks on one server. Errors from inside scripts do not name the
  * command or key, so each is tried directly. Redis checks the ACL before arguments, slots and
- * roles: probes can use invalid arguments, change nothing, and run on any node.
+ * roles: probes can use invalid arguments, change nothing, and run on any node. (ACL DRYRUN would
+ * need admin permissions.) A missing rule is a fault if it is required, and a warning if it is
+ * optional.
  */
 final class PermissionCheck {
   /** Arguments by command. KEY is an unused key; EVAL runs the script "return". */
@@ -109,8 +111,9 @@ final class PermissionCheck {
     if (rule.startsWith("~pdk:probe:")
         || rule.startsWith("~pdk:changes:")
         || rule.contains("pdk:adopted:signal:")) {
-      // Probes are optional, and signals serve only some caches. The changes key is needed only
-      // where PUBLISH is sharded, and there the notification trial fails too.
+      // Paddock works without the probe keys, and only some caches need the signal keys. The
+      // changes key matters only if the service shards PUBLISH, and then the notification trial
+      // fails too.
       return Finding.Level.WARNING;
     }
     return rule.startsWith("&") || rule.endsWith("publish")

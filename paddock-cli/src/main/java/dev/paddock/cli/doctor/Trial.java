@@ -15,7 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs real operations and turns their outcomes into findings. */
+/**
+ * Runs real operations and turns their outcomes into findings. INFO alone cannot show whether
+ * scripts, keys and channels are allowed.
+ */
 final class Trial {
   /** Part of every key that the doctor writes. */
   static final String NAME = "paddock-doctor";

@@ -36,11 +36,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A headless Chromium with one tab, driven by the few commands of its DevTools protocol that the
- * pictures and the tests of the lab need. To be used by one thread.
+ * Controls one tab of a headless Chromium through the DevTools protocol, for screenshots and tests.
+ * Not thread-safe.
  */
 final class Chromium implements AutoCloseable {
-  /** Names the program; it must be there then. */
+  /** The environment variable that overrides the Chromium executable. */
   static final String VARIABLE = "PADDOCK_CHROMIUM";
 
   private static final List<String> NAMES =
@@ -59,10 +59,9 @@ final class Chromium implements AutoCloseable {
   private @Nullable String session;
 
   /**
-   * Finds the program.
+   * Returns the Chromium executable, or null if none is installed.
    *
-   * @return its path; null if there is none
-   * @throws IOException if it is named, and not there
+   * @throws IOException if the environment variable points to no executable
    */
   static @Nullable Path find() throws IOException {
     String named = System.getenv(VARIABLE);
@@ -97,13 +96,6 @@ final class Chromium implements AutoCloseable {
     return Files.isExecutable(path) && !Files.isDirectory(path) ? path : null;
   }
 
-  /**
-   * Starts it.
-   *
-   * @param program the program
-   * @throws IOException if it does not start
-   * @throws InterruptedException if the thread was interrupted
-   */
   Chromium(Path program) throws IOException, InterruptedException {
     profile = Files.createTempDirectory("paddock-chromium-");
     List<String> words = new ArrayList<>();
@@ -124,7 +116,7 @@ final class Chromium implements AutoCloseable {
             "--hide-scrollbars",
             "--mute-audio"));
     if ("root".equals(System.getProperty("user.name"))) {
-      // Its sandbox refuses to be set up by root.
+      // Chromium's sandbox does not run as root.
       words.add("--no-sandbox");
     }
     words.add("about:blank");
@@ -190,15 +182,7 @@ final class Chromium implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends a command and waits for its result.
-   *
-   * @param method its name in the protocol
-   * @param parameters its parameters
-   * @return the result
-   * @throws IOException if it failed
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Sends a DevTools command and waits for its result. */
   Map<String, Object> command(String method, Map<String, ?> parameters)
       throws IOException, InterruptedException {
     long id = last.incrementAndGet();
@@ -219,16 +203,7 @@ final class Chromium implements AutoCloseable {
     }
   }
 
-  /**
-   * Sets the size of the window, and how the system is said to look.
-   *
-   * @param width in pixels
-   * @param height in pixels
-   * @param scale device pixels in each
-   * @param dark whether dark is preferred
-   * @throws IOException if that failed
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Sets the viewport size, device pixel ratio and preferred color scheme. */
   void look(int width, int height, double scale, boolean dark)
       throws IOException, InterruptedException {
     command(
@@ -244,19 +219,16 @@ final class Chromium implements AutoCloseable {
   }
 
   void open(String uri) throws IOException, InterruptedException {
-    // By way of an empty page: a change of the fragment alone loads nothing.
+    // Go through a blank page, because changing only the fragment does not reload.
     command("Page.navigate", Map.of("url", "about:blank"));
     command("Page.navigate", Map.of("url", uri));
     awaitTrue("document.readyState === 'complete' && location.href !== 'about:blank'", LIMIT);
   }
 
   /**
-   * Evaluates an expression in the page.
+   * Evaluates JavaScript in the page and returns its value, awaiting it if it is a promise.
    *
-   * @param expression JavaScript; a promise is awaited
-   * @return its value, as JSON would carry it; null for none
-   * @throws IOException if it threw
-   * @throws InterruptedException if the thread was interrupted
+   * @throws IOException if the expression throws
    */
   @Nullable Object evaluate(String expression) throws IOException, InterruptedException {
     Map<String, Object> result =
@@ -269,14 +241,7 @@ final class Chromium implements AutoCloseable {
     return result.get("result") instanceof Map<?, ?> value ? value.get("value") : null;
   }
 
-  /**
-   * Waits until something is so.
-   *
-   * @param expression JavaScript that gives true in the end
-   * @param limit how long to wait
-   * @throws IOException if it did not come to be
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Polls a JavaScript expression until it is true, or throws after the time limit. */
   void awaitTrue(String expression, Duration limit) throws IOException, InterruptedException {
     long start = System.nanoTime();
     while (!Boolean.TRUE.equals(evaluate(expression))) {
@@ -287,15 +252,7 @@ final class Chromium implements AutoCloseable {
     }
   }
 
-  /**
-   * Takes a picture of the top of the page.
-   *
-   * @param width in pixels
-   * @param height in pixels
-   * @return a PNG
-   * @throws IOException if that failed
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Returns a PNG of the top of the page. */
   byte[] picture(int width, int height) throws IOException, InterruptedException {
     Map<String, Object> result =
         command(
@@ -310,16 +267,11 @@ final class Chromium implements AutoCloseable {
     return Base64.getDecoder().decode(String.valueOf(result.get("data")));
   }
 
-  /**
-   * Returns what the page or the browser had to complain of: exceptions, errors, refusals.
-   *
-   * @return one text for each
-   */
+  /** Returns the page's uncaught exceptions and the browser's logged errors. */
   List<String> complaints() {
     return List.copyOf(complaints);
   }
 
-  /** Forgets the complaints so far: they were expected. */
   void forgetComplaints() {
     complaints.clear();
   }
@@ -354,7 +306,7 @@ final class Chromium implements AutoCloseable {
         });
   }
 
-  /** Hears what the browser says. */
+  /** Receives DevTools replies and events. */
   private final class Ear implements WebSocket.Listener {
     private final StringBuilder text = new StringBuilder();
 
@@ -371,7 +323,7 @@ final class Chromium implements AutoCloseable {
       return null;
     }
 
-    @SuppressWarnings("unchecked") // JSON objects are maps by name
+    @SuppressWarnings("unchecked") // JSON objects have string keys.
     private void hear(String message) {
       Map<String, Object> json = Json.read(message, Map.class);
       if (json.get("id") instanceof Number id) {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock lab}. */
+/** Implements the {@code paddock lab} command. */
 @Command(
     name = "lab",
     description = {
@@ -64,9 +64,6 @@ public final class LabCommand implements Callable<Integer> {
               + " PATH or in PADDOCK_CHROMIUM")
   private @Nullable Path screenshots;
 
-  /** Makes the command. */
-  public LabCommand() {}
-
   @Override
   public Integer call() {
     int chosen = checkedPort();
@@ -97,7 +94,9 @@ public final class LabCommand implements Callable<Integer> {
     }
   }
 
-  /** By the programs that desktops have for it: those of the JDK would load all of AWT. */
+  /**
+   * Opens the browser with the platform's command, because java.awt.Desktop would load all of AWT.
+   */
   private static void open(String uri, PrintStream complaints) {
     String program =
         System.getProperty("os.name").startsWith("Mac")
@@ -120,7 +119,7 @@ public final class LabCommand implements Callable<Integer> {
         return value;
       }
     } catch (NumberFormatException e) {
-      // Said below, as for a number out of range.
+      // Reported below, like a number that is out of range.
     }
     throw refused("--port: must be a whole number from 0 to 65535, is \"" + port + "\"");
   }

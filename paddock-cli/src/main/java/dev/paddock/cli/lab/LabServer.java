@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The page and its API, on the loopback interface. Whoever asks has to know the token, which is the
- * first part of each path, and to ask by one of this server's own names: a page elsewhere whose
- * name was made to lead here has another. No answer may be framed, cached or read by other pages.
+ * Serves the lab's page and API on the loopback interface. Every path must start with the access
+ * token, and the Host header must name this server, which prevents DNS rebinding. Responses cannot
+ * be framed, cached or read by other origins.
  */
 final class LabServer implements AutoCloseable {
   private static final byte[] LOOPBACK = {127, 0, 0, 1};
@@ -60,12 +60,7 @@ final class LabServer implements AutoCloseable {
   private final String token;
   private final Set<String> names;
 
-  /**
-   * Starts it.
-   *
-   * @param port the port; 0 for a free one
-   * @throws IOException if it can't be had
-   */
+  /** Starts the server. Port 0 picks a free port. */
   LabServer(int port) throws IOException {
     byte[] random = new byte[TOKEN_BYTES];
     new SecureRandom().nextBytes(random);
@@ -81,21 +76,12 @@ final class LabServer implements AutoCloseable {
     return server.getAddress().getPort();
   }
 
-  /**
-   * Returns where the page is.
-   *
-   * @return its address, with the token
-   */
+  /** Returns the page's URL, including the access token. */
   String uri() {
     return "http://127.0.0.1:" + port() + "/" + token + "/";
   }
 
-  /**
-   * Finds a run.
-   *
-   * @param id its id
-   * @return null if there is none (any more)
-   */
+  /** Returns the run, or null if it is unknown or has been evicted. */
   @Nullable Run run(String id) {
     return runs.find(id);
   }
@@ -118,7 +104,7 @@ final class LabServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException e) {
-      // Whoever asked is gone.
+      // The client has disconnected.
       return;
     }
   }
@@ -193,7 +179,10 @@ final class LabServer implements AutoCloseable {
     }
   }
 
-  /** Server-sent events, several lines in each; one that comes back gets what it has missed. */
+  /**
+   * Streams a run as batched server-sent events. A reconnecting client gets the events that it
+   * missed.
+   */
   private void stream(HttpExchange exchange, Run run) throws IOException, InterruptedException {
     if (!streams.tryAcquire()) {
       error(exchange, 503, "too many pages are connected: at most " + STREAMS_MAX);
@@ -215,7 +204,8 @@ final class LabServer implements AutoCloseable {
         out.flush();
         lines = run.next(known, LINES_AT_ONCE, KEEP_ALIVE_MILLIS);
       }
-      // Before the permit is back: who has all of them takes the connections for closed.
+      // Close before releasing the permit, because close() treats a free permit as a finished
+      // stream.
       out.close();
     } finally {
       streams.release();
@@ -227,7 +217,7 @@ final class LabServer implements AutoCloseable {
     try {
       return last == null ? 0 : Math.max(0, Integer.parseInt(last));
     } catch (NumberFormatException e) {
-      // Not one that was given out here.
+      // This server did not issue that ID, so start from the beginning.
       return 0;
     }
   }
@@ -251,7 +241,7 @@ final class LabServer implements AutoCloseable {
   public void close() {
     runs.sayGoodbye();
     try {
-      // Once nobody looks on any more, all have heard it.
+      // Wait for the open streams to deliver the shutdown event.
       streams.tryAcquire(STREAMS_MAX, GOODBYE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The files of the page. No others can be had. */
+/** The allowlist of static files that the lab serves. */
 final class Pages {
   private static final Map<String, String> TYPES =
       Map.of(
@@ -21,23 +21,11 @@ final class Pages {
 
   private Pages() {}
 
-  /**
-   * One file.
-   *
-   * @param type its media type
-   * @param bytes what is in it
-   */
-  // A record's array is compared by identity; nobody compares files.
+  // Instances are never compared, so array identity does not matter.
   @SuppressWarnings("ArrayRecordComponent")
   record Page(String type, byte[] bytes) {}
 
-  /**
-   * Finds a file.
-   *
-   * @param name its name; empty for the page itself
-   * @return null if there is none
-   * @throws IOException if it can't be read
-   */
+  /** Returns a file, or null if it is not on the list. The empty name means index.html. */
   static @Nullable Page find(String name) throws IOException {
     String file = name.isEmpty() ? "index.html" : name;
     String type = TYPES.get(file);

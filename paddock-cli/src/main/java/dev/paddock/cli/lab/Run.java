@@ -12,9 +12,11 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** One run, and all that it has told so far: listeners may come late. Thread-safe. */
+/** One run of an experiment. Keeps its events for clients that connect late. Thread-safe. */
 final class Run {
-  /** More than any run that a page can draw; what comes after is left out, and that is told. */
+  /**
+   * More events than the page can draw. Further timeline events are replaced by one "cut" event.
+   */
   static final int LINES_MAX = 200_000;
 
   private static final String CUT = "{\"t\":\"cut\"}";
@@ -45,15 +47,11 @@ final class Run {
     return plan;
   }
 
-  /**
-   * Adds a line.
-   *
-   * @param line JSON
-   */
+  /** Appends a JSON event. */
   void tell(String line) {
     lock.lock();
     try {
-      // What came of a run is always told.
+      // Only timeline events may be dropped, never the result.
       boolean mark = line.startsWith("{\"t\":\"mark\"");
       if (over || (mark && lines.size() > LINES_MAX)) {
         return;
@@ -66,12 +64,11 @@ final class Run {
     }
   }
 
-  /** Ends it, unless it is over. */
   void end() {
     endWith(null);
   }
 
-  /** Ends it because the lab ends. */
+  /** Ends the run because the lab is shutting down. */
   void endWithLab() {
     endWith(CLOSED);
   }
@@ -102,11 +99,7 @@ final class Run {
     }
   }
 
-  /**
-   * Says that this thread runs it.
-   *
-   * @return false if it was cancelled before
-   */
+  /** Registers the current thread as the runner. Returns false if the run was already canceled. */
   boolean begin() {
     lock.lock();
     try {
@@ -129,7 +122,7 @@ final class Run {
     }
   }
 
-  /** Ends it before its time: at once for who looks on, however long cleaning up takes. */
+  /** Cancels the run. Clients see it end immediately, even if cleanup takes longer. */
   void cancel() {
     lock.lock();
     try {
@@ -143,11 +136,7 @@ final class Run {
     }
   }
 
-  /**
-   * Returns all that has been told so far.
-   *
-   * @return the lines, JSON each
-   */
+  /** Returns the JSON events so far. */
   List<String> lines() {
     lock.lock();
     try {
@@ -158,13 +147,8 @@ final class Run {
   }
 
   /**
-   * Returns what has been told, waiting if there is nothing yet.
-   *
-   * @param from how many lines are known already
-   * @param max how many lines at most
-   * @param waitMillis how long to wait
-   * @return the lines; empty if the time is up; null if there are no more
-   * @throws InterruptedException if the thread was interrupted
+   * Returns up to {@code max} events starting at index {@code from}, waiting if there are none yet.
+   * Returns an empty list on timeout, or null if the run is over and has no more events.
    */
   @Nullable List<String> next(int from, int max, long waitMillis) throws InterruptedException {
     lock.lock();

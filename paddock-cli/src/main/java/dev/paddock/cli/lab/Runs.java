@@ -18,11 +18,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs, one after another: two at a time would take the machine from each other and measure that.
- * Thread-safe.
+ * Executes runs one at a time, because competing for CPU would distort their results. Thread-safe.
  */
 final class Runs implements AutoCloseable {
-  /** Of those that are over, so many can still be looked at. */
+  /** The number of recent runs to keep in memory. */
   private static final int KEPT_MAX = 12;
 
   private static final int WAITING_MAX = 4;
@@ -42,7 +41,7 @@ final class Runs implements AutoCloseable {
           task -> new Thread(task, "paddock-lab-runner"));
   private long last;
 
-  /** Too many wait already. */
+  /** Thrown when the queue of runs is full. */
   static final class FullException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -52,12 +51,9 @@ final class Runs implements AutoCloseable {
   }
 
   /**
-   * Begins a run, when those before it are over.
+   * Queues a run.
    *
-   * @param plan what to run
-   * @return the run
-   * @throws IllegalArgumentException if the plan can't be
-   * @throws FullException if too many wait
+   * @throws IllegalArgumentException if the plan is invalid
    */
   Run begin(LivePlan plan) throws FullException {
     plan.check();
@@ -98,11 +94,11 @@ final class Runs implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       if (closed.get() || !run.isCancelled()) {
-        // By Ctrl-C the processes may go before this one is told to end.
+        // After Ctrl-C, the workers may exit before close() is called.
         run.endWithLab();
         Thread.currentThread().interrupt();
       }
-      // Else only this run was meant: the thread goes on to the next one.
+      // Otherwise only this run was canceled, and the thread continues with the next.
     } catch (RuntimeException e) {
       run.tell(error("failed: " + e));
     } finally {
@@ -123,7 +119,7 @@ final class Runs implements AutoCloseable {
     }
   }
 
-  /** Tells all who look on that the lab ends. */
+  /** Notifies all clients that the lab is shutting down. */
   void sayGoodbye() {
     lock.lock();
     try {

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Takes the pictures of the documentation: runs are run for it, nothing in them is made up. */
+/** Takes the documentation's screenshots from real runs. */
 final class Screenshots {
   private static final Duration RUN_LIMIT = Duration.ofMinutes(4);
   private static final int TERMINAL_WIDTH = 960;
@@ -21,12 +21,7 @@ final class Screenshots {
       "document.documentElement.dataset.state === 'done' && !!window.paddockLab";
 
   /**
-   * One picture.
-   *
-   * @param name of its file
-   * @param settings of the runs in it
-   * @param width of the window
-   * @param height of the part that is shown
+   * A screenshot's file name, the URL fragment that configures its runs, and its size in pixels.
    */
   private record Shot(String name, String settings, int width, int height) {}
 

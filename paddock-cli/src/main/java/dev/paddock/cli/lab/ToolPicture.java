@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** The tools for operators as a terminal shows them, run against a Redis that is set up for it. */
+/**
+ * Renders real output of the doctor, lease and cache commands as an HTML terminal, for a
+ * screenshot.
+ */
 final class ToolPicture {
   private static final List<String> COMMANDS =
       List.of(
@@ -37,7 +40,7 @@ final class ToolPicture {
 
   private ToolPicture() {}
 
-  /** Runs the tools, and returns the URI of a page with what they have printed. */
+  /** Runs the commands and returns a data URI of the page with their output. */
   static String page() throws IOException, InterruptedException {
     List<String> runs = new ArrayList<>();
     try (RedisServerProcess server =
@@ -73,7 +76,7 @@ final class ToolPicture {
     return printed;
   }
 
-  /** Keeps a terminal's colours, and drops its other codes. */
+  /** Converts ANSI colors to HTML and removes other styles. */
   private static String html(String printed) {
     return printed
         .replace("&", "&amp;")

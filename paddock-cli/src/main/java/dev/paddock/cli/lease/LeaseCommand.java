@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock lease}. */
+/** Implements the {@code paddock lease} command. */
 @Command(
     name = "lease",
     description = {"Inspects and releases distributed locks, and manages Redlock groups.", ""},
@@ -39,9 +39,6 @@ import picocli.CommandLine.Spec;
     })
 public final class LeaseCommand implements Runnable {
   @Spec private @Nullable CommandSpec spec;
-
-  /** Makes the command. */
-  public LeaseCommand() {}
 
   @Override
   public void run() {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code paddock lease list}. */
+/** Implements the {@code paddock lease list} command. */
 @Command(
     name = "list",
     description = {"Lists leases and their holders, using SCAN. Changes nothing.", ""},
@@ -43,9 +43,6 @@ final class LeaseListCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "print one JSON array instead of text")
   private boolean json;
-
-  /** Makes the command. */
-  LeaseListCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

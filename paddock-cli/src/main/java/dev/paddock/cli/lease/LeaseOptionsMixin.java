@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What the commands around leases have in common. */
+/** The options and error handling shared by the lease commands. */
 final class LeaseOptionsMixin {
   @Spec(Spec.Target.MIXEE)
   private @Nullable CommandSpec spec;
@@ -38,18 +38,22 @@ final class LeaseOptionsMixin {
       description = "longestLease of the Redlock's clients (default: ${DEFAULT-VALUE})")
   private Duration longestLease = Duration.ofMinutes(1);
 
-  /** Does something with the leases. */
   @FunctionalInterface
   interface Work {
     int with(Leases leases, Screen screen) throws InterruptedException;
   }
 
-  /** Connects, works, and says what went wrong, if anything. */
+  /**
+   * Connects, runs the action and returns its exit code. Prints Redis errors instead of throwing.
+   */
   int run(Work work) throws InterruptedException {
     return run(where.address(), work);
   }
 
-  /** Requires a Redlock group, and applies {@code first} to it before the work. */
+  /**
+   * Like {@link #run(Work)}, but requires a Redlock address and first passes the group to {@code
+   * first}.
+   */
   int runOnRedlock(Consumer<LettuceRedlock> first, Work work) throws InterruptedException {
     Address group = where.address();
     if (!group.isRedlock()) {
@@ -93,7 +97,7 @@ final class LeaseOptionsMixin {
     }
   }
 
-  /** Connects to a server that was the primary before. */
+  /** Connects to the former primary given by {@code --old-primary}. */
   Leases openOld(String uri) {
     Address old = where.other("--old-primary", uri);
     if (old.isRedlock()) {

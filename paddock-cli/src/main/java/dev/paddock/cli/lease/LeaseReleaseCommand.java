@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code paddock lease release}. */
+/** Implements the {@code paddock lease release} command. */
 @Command(
     name = "release",
     description = {
@@ -65,15 +65,12 @@ final class LeaseReleaseCommand implements Callable<Integer> {
   private boolean json;
 
   /**
-   * As JSON.
+   * The JSON output.
    *
-   * @param released the owners that held it until now; empty if it was not released
-   * @param text the same in plain words
+   * @param released the owners whose lease was released; empty if there were none
+   * @param text the message that is printed without {@code --json}
    */
   record Report(String name, List<String> released, String text) {}
-
-  /** Makes the command. */
-  LeaseReleaseCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code paddock lease show}. */
+/** Implements the {@code paddock lease show} command. */
 @Command(
     name = "show",
     description = {
@@ -52,9 +52,6 @@ final class LeaseShowCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "print one JSON object instead of text")
   private boolean json;
-
-  /** Makes the command. */
-  LeaseShowCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

@@ -22,18 +22,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of one lease at one moment.
+ * A snapshot of one lease.
  *
- * @param inspection what the stores say
- * @param waiting how many processes wait, in the line of one primary; for a Redlock 1 if any does;
- *     null if that is not known
- * @param redlock whether a majority decides
- * @param atMillis when, by this host's clock
+ * @param waiting the number of waiting processes (at most 1 for a Redlock), or null if unknown
+ * @param atMillis when the snapshot was taken, on this host's clock
  */
 record LeaseView(
     LeaseInspection inspection, @Nullable Integer waiting, boolean redlock, long atMillis) {
 
-  /** A lease whose key has no TTL, which nobody of Paddock's makes. */
+  /** The remaining time of a lease whose key has no TTL. Paddock never creates such a key. */
   private static final Duration FOR_EVER = Duration.ofMillis(Long.MAX_VALUE);
 
   private static Duration left(LeaseInspection.Node node) {
@@ -44,7 +41,12 @@ record LeaseView(
     return remaining().equals(FOR_EVER);
   }
 
-  /** One server, as JSON; -1 remains where the lease has no end. */
+  /**
+   * The JSON output for one server.
+   *
+   * @param token a string, because tokens are too large for JavaScript numbers
+   * @param remainingMillis -1 if the lease never expires
+   */
   record Node(
       String node,
       @Nullable String owner,
@@ -53,7 +55,7 @@ record LeaseView(
       @Nullable String error,
       @Nullable String holder) {}
 
-  /** The whole, as JSON. Tokens have more digits than a number of JavaScript. */
+  /** The JSON output. */
   record Report(
       String name,
       Verdict verdict,
@@ -97,7 +99,7 @@ record LeaseView(
     };
   }
 
-  /** The owners that hold it somewhere, each once. */
+  /** Returns the distinct owners across all servers. */
   List<String> owners() {
     List<String> owners = new ArrayList<>();
     for (LeaseInspection.Node node : inspection.nodes()) {
@@ -108,7 +110,9 @@ record LeaseView(
     return owners;
   }
 
-  /** How long it lasts yet: for a Redlock, until a majority is free. */
+  /**
+   * Returns the time until the lease expires. For a Redlock, that is when it loses its majority.
+   */
   Duration remaining() {
     List<Duration> lives =
         inspection.nodes().stream()
@@ -125,7 +129,7 @@ record LeaseView(
         : lives.get(lives.size() - 1);
   }
 
-  /** The verdict in plain words, on one line. */
+  /** Describes the lease's state in one line. */
   String summary() {
     int nodes = inspection.nodes().size();
     long holding = inspection.nodes().stream().filter(node -> node.owner() != null).count();
@@ -151,7 +155,7 @@ record LeaseView(
     };
   }
 
-  /** What is the same as long as nothing happens but that time passes and the lease is extended. */
+  /** Returns a string that changes when the lease changes, ignoring its remaining time. */
   String state() {
     StringBuilder state = new StringBuilder(inspection.verdict().name());
     for (LeaseInspection.Node node : inspection.nodes()) {
@@ -167,7 +171,7 @@ record LeaseView(
     return state.append('|').append(waiting).toString();
   }
 
-  /** The waiters and the holders' labels, for the end of a one-line report. */
+  /** Describes the waiters and holders for a one-line report. */
   String waitersAndHolders() {
     return Stream.concat(Stream.of(waitingText()), holders()).collect(Collectors.joining(", "));
   }
@@ -207,7 +211,9 @@ record LeaseView(
     }
   }
 
-  /** A store names the connection too, which changes with each. */
+  /**
+   * Returns the server's address without the connection number, which changes on every reconnect.
+   */
   private static String address(LeaseInspection.Node node) {
     return node.node().replaceFirst(", connection [0-9]+$", "");
   }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code paddock lease watch}. */
+/** Implements the {@code paddock lease watch} command. */
 @Command(
     name = "watch",
     description = {
@@ -72,9 +72,6 @@ final class LeaseWatchCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "print a JSON object on each line")
   private boolean json;
-
-  /** Makes the command. */
-  LeaseWatchCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

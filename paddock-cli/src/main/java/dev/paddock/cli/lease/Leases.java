@@ -37,7 +37,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The leases of one address: by the store of the product, and by single servers. */
+/** Accesses leases through Paddock's store, and their keys and wait queues directly in Redis. */
 final class Leases implements AutoCloseable {
   private static final int BATCH = 1_000;
 
@@ -57,10 +57,10 @@ final class Leases implements AutoCloseable {
   }
 
   /**
-   * Connects.
+   * Connects to Redis.
    *
-   * @throws PaddockException if no server can be used
-   * @throws IllegalArgumentException if the address can't be used for leases
+   * @throws PaddockException if no server is usable
+   * @throws IllegalArgumentException if the address is not valid for leases
    */
   static Leases open(Address address, Duration timeout, Duration longestLease) {
     LeaseStoreFactory factory = address.leases(longestLease);
@@ -84,7 +84,6 @@ final class Leases implements AutoCloseable {
     masters.warnOfReplica(screen);
   }
 
-  /** Looks at a lease. */
   LeaseView view(String name) {
     LeaseInspection inspection;
     try {
@@ -99,7 +98,7 @@ final class Leases implements AutoCloseable {
         inspection, waiting(name), address.isRedlock(), System.currentTimeMillis());
   }
 
-  /** Looks at a lease here and at a server that was the primary before. */
+  /** Merges the current primary's view of a lease with that of a former primary. */
   static LeaseView beside(LeaseView here, LeaseView there) {
     return new LeaseView(
         here.inspection().beside(there.inspection()),
@@ -108,17 +107,13 @@ final class Leases implements AutoCloseable {
         here.atMillis());
   }
 
-  /**
-   * Ends a lease by the script of the product, which compares the owner.
-   *
-   * @return false if it is not this owner's
-   */
+  /** Releases the lease if {@code owner} holds it, and returns whether it did. */
   boolean release(String name, String owner) throws InterruptedException {
     try {
       return store
           .release(name, owner)
           .toCompletableFuture()
-          // A Redlock has a deadline for each server.
+          // Allow extra time, because a Redlock applies its own timeout to each server.
           .get(2 * timeout.toMillis() + 1_000, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof PaddockException known
@@ -130,7 +125,7 @@ final class Leases implements AutoCloseable {
     }
   }
 
-  /** How many processes stand in the line; null if no server says. */
+  /** Returns the number of processes queued for the lease, or null if no server responds. */
   private @Nullable Integer waiting(String name) {
     byte[] line = "q".getBytes(UTF_8);
     if (!address.isRedlock()) {
@@ -138,7 +133,7 @@ final class Leases implements AutoCloseable {
       try {
         return StoredForm.waiting(masters.of(key).sync().hget(key, line));
       } catch (PaddockException | RedisException e) {
-        // The inspection says what is wrong.
+        // The lease inspection already reports this error.
         return null;
       }
     }
@@ -149,22 +144,16 @@ final class Leases implements AutoCloseable {
         int waiting = field == null || field.length == 0 ? 0 : 1;
         most = most == null ? waiting : Math.max(most, waiting);
       } catch (PaddockException | RedisException e) {
-        // The inspection says what is wrong with it; the others may know.
+        // The lease inspection already reports this error. Try the other servers.
         masters.forget(uri);
       }
     }
     return most;
   }
 
-  /** What {@link #names} found. */
   record Found(List<String> names, boolean complete) {}
 
-  /**
-   * Searches for leases.
-   *
-   * @param limit about how many keys of each server are looked at
-   * @throws PaddockException if a server can't be asked
-   */
+  /** Finds lease names by scanning about {@code limit} keys on each server. */
   Found names(long limit, Screen screen) {
     TreeSet<String> names = new TreeSet<>();
     boolean complete = true;
@@ -193,7 +182,7 @@ final class Leases implements AutoCloseable {
       for (byte[] key : batch.getKeys()) {
         StoredKey stored = StoredForm.key(key);
         byte[] own = address.isRedlock() ? key : StoredForm.leaseKey(stored.name());
-        // Where nobody of ours looks for it, it is no lease.
+        // Ignore a key that resembles a lease but is not where Paddock would store that name.
         if (stored.role() == wanted && Arrays.equals(key, own)) {
           names.add(stored.name());
         }

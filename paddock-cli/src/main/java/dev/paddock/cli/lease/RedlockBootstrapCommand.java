@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code paddock lease bootstrap}. */
+/** Implements the {@code paddock lease bootstrap} command. */
 @Command(
     name = "bootstrap",
     description = {
@@ -44,8 +44,6 @@ final class RedlockBootstrapCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "print one JSON object instead of text")
   private boolean json;
-
-  RedlockBootstrapCommand() {}
 
   @Override
   public Integer call() throws InterruptedException {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code paddock lease status}. */
+/** Implements the {@code paddock lease status} command. */
 @Command(
     name = "status",
     description = {"Shows which servers of a Redlock group vote. Changes nothing.", ""},
@@ -37,8 +37,6 @@ final class RedlockStatusCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "print one JSON object instead of text")
   private boolean json;
-
-  RedlockStatusCommand() {}
 
   record Server(String node, boolean voting, @Nullable String error) {}
 

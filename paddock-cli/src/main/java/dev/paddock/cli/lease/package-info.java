@@ -1,7 +1,6 @@
 /**
- * {@code paddock lease}: {@link dev.paddock.cli.lease.LeaseCommand} with {@code show}, {@code
- * watch}, {@code list} and {@code release}. {@code Leases} asks the stores of the product and, for
- * who waits and what there is, the servers; {@code LeaseView} is what they said.
+ * Implements {@code paddock lease}. {@code Leases} talks to Redis, and {@code LeaseView} formats
+ * the state of one lease.
  */
 @NullMarked
 package dev.paddock.cli.lease;

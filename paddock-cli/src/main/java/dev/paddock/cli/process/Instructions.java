@@ -18,12 +18,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a process is told by the one that started it: a line of JSON each. They are read by a thread
- * of their own from the start, because their end has to be noticed while this process connects, or
- * is at something else that takes its time: whoever started it is gone then without a farewell. Its
- * servers are killed, and this process ends at once. Thread-safe.
+ * Reads instructions from the parent process, one line of JSON each. Thread-safe.
  *
- * @param <T> the type of all that is told
+ * <p>If the input ends before the final instruction, the parent has died. This process then kills
+ * the parent's servers and halts. A dedicated thread reads the input, so that this works even while
+ * the main thread is busy.
  */
 public final class Instructions<T> {
   private final BlockingQueue<T> told = new LinkedBlockingQueue<>();
@@ -41,15 +40,11 @@ public final class Instructions<T> {
   }
 
   /**
-   * Begins to listen.
+   * Starts the reader thread.
    *
-   * @param <T> the type of all that is told
-   * @param input where it is told
-   * @param type the type of all that is told
-   * @param farewell tells the last instruction, after which the input may end
-   * @param servers returns the ids of the processes that an instruction says are to be killed if
-   *     the input ends too soon; null if it does not say
-   * @return what is told
+   * @param farewell recognizes the final instruction, after which the input may end
+   * @param servers extracts the process IDs to kill if the parent dies, or returns null if the
+   *     instruction does not change them
    */
   public static <T> Instructions<T> hear(
       InputStream input,
@@ -83,12 +78,7 @@ public final class Instructions<T> {
     Runtime.getRuntime().halt(1);
   }
 
-  /**
-   * Waits for the next instruction.
-   *
-   * @return the instruction; after the farewell there is none
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Waits for the next instruction. Must not be called after the final one. */
   public T next() throws InterruptedException {
     return told.take();
   }

@@ -7,9 +7,8 @@ package dev.paddock.cli.process;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells whether this JVM is being ended by a signal. The workers and Redis may go before this
- * process does: Ctrl-C reaches them all, and the hook that ends Redis waits for no other. So what
- * they say or fail to do is looked at in that light before it is told as a fault.
+ * Detects whether this JVM is shutting down. Ctrl-C reaches the workers and Redis too, and they may
+ * exit first. Check here before reporting their failures as errors.
  */
 public final class Shutdown {
   private static final long SOON_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -17,11 +16,7 @@ public final class Shutdown {
 
   private Shutdown() {}
 
-  /**
-   * Tells whether the JVM is ending, or begins to within two seconds.
-   *
-   * @return false after two seconds in which it did not
-   */
+  /** Waits up to two seconds for a shutdown to begin, and returns whether one has. */
   public static boolean comesSoon() {
     long start = System.nanoTime();
     try {
@@ -38,11 +33,6 @@ public final class Shutdown {
     }
   }
 
-  /**
-   * Tells whether the JVM is ending.
-   *
-   * @return true from before the first hook runs
-   */
   public static boolean isUnderWay() {
     Thread probe = new Thread(() -> {}, "paddock-demo-probe");
     try {
@@ -50,7 +40,7 @@ public final class Shutdown {
       Runtime.getRuntime().removeShutdownHook(probe);
       return false;
     } catch (IllegalStateException e) {
-      // No hook can be added, or removed, any more.
+      // The JVM rejects changes to its hooks once shutdown has begun.
       return true;
     }
   }

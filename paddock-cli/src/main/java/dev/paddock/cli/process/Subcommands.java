@@ -17,30 +17,21 @@ public final class Subcommands {
   private Subcommands() {}
 
   /**
-   * Starts a command.
+   * Starts a subcommand in a child JVM.
    *
    * @param name the process's name in messages, such as {@code "process 3"}
-   * @param command the command to run
    * @param listener receives its standard output
    * @param errors receives its standard error, unless this JVM is shutting down
-   * @return the process
-   * @throws IOException if it can't be started
    */
   public static ChildJvm start(
       String name, String command, ChildJvm.Listener listener, PrintStream errors)
       throws IOException {
     ChildJvm child = ChildJvm.start(name, builder(command), listener);
-    // Not inherited: the child would hold this process's own standard error open.
+    // Forward stderr instead of inheriting it, or the child would keep our stderr open.
     child.forwardErrors(errors, Shutdown::comesSoon);
     return child;
   }
 
-  /**
-   * Prepares a command.
-   *
-   * @param arguments the command and its options
-   * @return a builder for the process
-   */
   public static ProcessBuilder builder(String... arguments) {
     return ChildJvm.builder(JVM_OPTIONS, "dev.paddock.cli.PaddockCommand", arguments);
   }

@@ -1,8 +1,4 @@
-/**
- * Processes that the commands start: {@link dev.paddock.cli.process.Subcommands} runs this program
- * in another process, {@link dev.paddock.cli.process.Json} the language of their lines, {@link
- * dev.paddock.cli.process.Shutdown} tells whether this one is being ended.
- */
+/** Starts worker JVMs for the demo and the soak test, and exchanges JSON messages with them. */
 @NullMarked
 package dev.paddock.cli.process;
 

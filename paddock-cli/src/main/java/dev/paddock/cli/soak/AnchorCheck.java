@@ -8,19 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Judges lookups of the value that is always there: from one store of it on it is never said to be
- * missing, whatever fails, unless servers may have forgotten meanwhile. An error is an error.
+ * Checks that the canary, a long-lived value that is never invalidated, is not reported missing. A
+ * lookup during a fault must throw instead, unless the servers may have lost data.
  */
 final class AnchorCheck {
   private AnchorCheck() {}
 
   /**
-   * Judges.
-   *
-   * @param puts when the value was stored, begin and acknowledged end
-   * @param misses lookups that found nothing
-   * @param forgetful when servers may have forgotten
-   * @return what is wrong
+   * Returns a violation for each miss that follows an acknowledged put with no data loss in
+   * between.
    */
   static List<Violation> judge(List<Span> puts, List<Span> misses, List<Span> forgetful) {
     List<Violation> violations = new ArrayList<>();

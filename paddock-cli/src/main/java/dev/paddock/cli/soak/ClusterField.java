@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster, in which slots move and masters are replaced. */
+/** A Redis Cluster, which supports slot migration and failover. */
 final class ClusterField implements Field {
   private final RedisClusterProcess cluster;
 
@@ -103,7 +103,7 @@ final class ClusterField implements Field {
     migration.finish();
   }
 
-  /** One that is there, so that its slot matters. */
+  /** Picks an existing key if possible, so that the fault affects a slot in use. */
   private byte[] aKey(SplittableRandom random) {
     List<?> keys = (List<?>) requireNonNull(cluster.console().command("KEYS", "pdk:*"));
     return keys.isEmpty()

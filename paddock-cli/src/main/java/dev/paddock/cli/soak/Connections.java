@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a worker reaches the servers by: Paddock's own clients; or, where the worker has links of
- * its own that can be cut, clients that take the links, as an application's clients would be used.
+ * A worker's connections to Redis. A worker with its own fault proxies gives Paddock a Lettuce
+ * client that routes through them. Other workers let Paddock create its clients.
  */
 final class Connections implements AutoCloseable {
-  /** All processes start at once, on a machine that may have few cores. */
+  /** Generous, because all workers start together, possibly on few cores. */
   private static final Duration CONNECT_MAX = Duration.ofSeconds(30);
 
   private static final Duration TOPOLOGY_PERIOD = Duration.ofSeconds(2);
@@ -63,7 +63,7 @@ final class Connections implements AutoCloseable {
     client = hello.topology() == Topology.CLUSTER ? cluster(shared, hello.uris()) : one(shared);
   }
 
-  /** That connections are lost is the purpose, and is told in other ways. */
+  /** Turns off Lettuce's logging, because the soak test breaks connections on purpose. */
   static void beQuiet() {
     if (LoggerFactory.getLogger("io.lettuce") instanceof Logger logger) {
       logger.setLevel(Level.OFF);

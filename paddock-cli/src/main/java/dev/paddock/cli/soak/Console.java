@@ -12,23 +12,21 @@ import dev.paddock.testkit.RedisServerProcess;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The soak's own commands to a server that is under faults. */
+/** Sends admin commands to a server, retrying if a fault breaks the connection. */
 final class Console {
   private static final int TRIES = 5;
 
   private Console() {}
 
   /**
-   * Runs a command that may be executed twice. A Sentinel that gives a server another role cuts all
-   * its connections, this one too.
-   *
-   * @throws StoreException if the server does not answer, on one new connection after the other
+   * Runs a command, which must be safe to repeat. Retries are needed because Sentinel closes all of
+   * a server's connections when it changes the server's role.
    */
   static @Nullable Object command(RedisServerProcess server, Object... words) {
     return retry(server, console -> console.command(words));
   }
 
-  /** As {@link #command}, of a reply that is text. */
+  /** Like {@link #command}, but returns the reply as text. */
   static String text(RedisServerProcess server, Object... words) {
     return requireNonNull(retry(server, console -> console.text(words)));
   }

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How often what happened. Thread-safe. */
+/** Named counters. Thread-safe. */
 final class Counts {
   private final ConcurrentMap<String, LongAdder> counts = new ConcurrentHashMap<>();
 

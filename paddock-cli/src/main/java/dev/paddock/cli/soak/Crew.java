@@ -20,13 +20,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The workers. The first one reaches the servers directly, by Paddock's own clients; the others
- * have links of their own that can be cut, unless all share the links to each server.
+ * The worker processes. The first connects to Redis directly, and each of the others has its own
+ * fault proxies. With Redlock, all workers share one proxy per server instead.
  */
 final class Crew implements AutoCloseable {
   private static final long READY_SECONDS = 60;
 
-  /** A worker in its place. */
   private static final class Worker {
     final String name;
     final CountDownLatch ready = new CountDownLatch(1);
@@ -57,13 +56,12 @@ final class Crew implements AutoCloseable {
   private int started;
 
   /**
-   * Makes an empty crew.
+   * Creates an empty pool.
    *
-   * @param history takes what they say
-   * @param complaints takes what they print besides
-   * @param seeds gives each worker a seed
-   * @param hello what all are told, but for the seed, the links and the pids
-   * @param pids the servers at the moment
+   * @param complaints receives the workers' standard error
+   * @param hello the template for each worker's first instruction; the seed, proxies and PIDs are
+   *     replaced
+   * @param pids supplies the current server PIDs
    */
   Crew(
       History history,
@@ -78,12 +76,7 @@ final class Crew implements AutoCloseable {
     this.pids = pids;
   }
 
-  /**
-   * Starts the workers and waits until all have begun.
-   *
-   * @param size how many
-   * @param field what the links lead to
-   */
+  /** Starts the workers and waits until they are ready. */
   void start(int size, Field field) throws IOException, InterruptedException {
     for (int slot = 0; slot < size; slot++) {
       links.add(slot == 0 || !field.sharedLinks().isEmpty() ? null : new Links(field.servers()));
@@ -155,7 +148,7 @@ final class Crew implements AutoCloseable {
     };
   }
 
-  /** Tells whether a worker is in the middle of a load under a lease. */
+  /** Returns whether the worker is currently loading under a lease. */
   boolean isLoading(int slot) {
     return history.isLoading(workers.get(slot).name);
   }
@@ -164,7 +157,7 @@ final class Crew implements AutoCloseable {
     return workers.size();
   }
 
-  /** The ways of one worker; null if it has none that can be cut. */
+  /** Returns the worker's own fault proxies, or null if it has none. */
   @Nullable Links links(int slot) {
     return links.get(slot);
   }
@@ -181,14 +174,14 @@ final class Crew implements AutoCloseable {
     workers.get(slot).process().kill();
   }
 
-  /** Puts a new worker into a place and waits until it has begun. */
+  /** Replaces a worker and waits until the new one is ready. */
   void replace(int slot) throws IOException, InterruptedException {
     Worker worker = begin(slot);
     workers.set(slot, worker);
     awaitReady(worker);
   }
 
-  /** Says which servers there are now. */
+  /** Sends the workers the current server PIDs, which they kill if the coordinator dies. */
   void serversAre(List<Long> now) {
     for (Worker worker : workers) {
       if (worker.process().isAlive()) {
@@ -201,11 +194,7 @@ final class Crew implements AutoCloseable {
     }
   }
 
-  /**
-   * Ends all calls.
-   *
-   * @param seconds how long to wait for that
-   */
+  /** Stops the workloads and waits for each worker's calls to finish. */
   void stopCalls(long seconds) throws InterruptedException {
     for (Worker worker : workers) {
       try {
@@ -239,7 +228,7 @@ final class Crew implements AutoCloseable {
     }
   }
 
-  /** Ends all without delay. */
+  /** Kills all workers immediately. */
   void destroy() {
     starting.lock();
     try {

@@ -57,15 +57,7 @@ final class Database implements AutoCloseable {
     this.server = server;
   }
 
-  /**
-   * Starts one.
-   *
-   * @param folder an empty folder for it
-   * @param progress is told why it is not PostgreSQL
-   * @return the database
-   * @throws IOException if no database can be started
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Starts PostgreSQL in an empty folder, or prints why it cannot and falls back to H2. */
   static Database start(Path folder, PrintStream progress)
       throws IOException, InterruptedException {
     try {
@@ -80,7 +72,7 @@ final class Database implements AutoCloseable {
     return h2(folder);
   }
 
-  /** Starts the installed PostgreSQL, or says how to install one. */
+  /** Starts PostgreSQL, or throws with installation instructions. */
   static Database startPostgres(Path folder) throws IOException, InterruptedException {
     Path programs = programs();
     if (programs == null) {
@@ -120,19 +112,23 @@ final class Database implements AutoCloseable {
         && Files.isExecutable(folder.resolve("postgres"));
   }
 
-  /** Debian's package creates the user {@code postgres}; conda-forge's creates none. */
+  /**
+   * Finds a user to run PostgreSQL as. Debian creates {@code postgres}, but conda-forge does not.
+   */
   private static UserPrincipal unprivilegedUser() {
     for (String name : List.of("postgres", "nobody")) {
       try {
         return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(name);
       } catch (IOException e) {
-        // Try the next.
+        // Try the next name.
       }
     }
     throw new SoakException("PostgreSQL refuses to run as root: run the soak as another user");
   }
 
-  /** PostgreSQL refuses to run as root, so root becomes somebody else first. */
+  /**
+   * Builds a command line that drops root privileges, because PostgreSQL refuses to run as root.
+   */
   private static List<String> words(Path program, String... options) {
     List<String> words = new ArrayList<>();
     if ("root".equals(System.getProperty("user.name"))) {
@@ -209,7 +205,7 @@ final class Database implements AutoCloseable {
     }
   }
 
-  /** As {@link #run}; ends with this JVM at the latest. */
+  /** Like {@link #run}, but kills the process when this JVM exits. */
   private static Process runToTheEnd(Path log, List<String> words) {
     Process process = run(log, words);
     Runtime.getRuntime()
@@ -282,7 +278,7 @@ final class Database implements AutoCloseable {
 
   private static void stop(Process process) {
     try {
-      // At SIGTERM it would wait for its clients.
+      // Use SIGINT, because after SIGTERM PostgreSQL waits for its clients to disconnect.
       new ProcessBuilder("kill", "-INT", Long.toString(process.pid())).start().waitFor();
       if (!process.waitFor(10, TimeUnit.SECONDS)) {
         process.destroyForcibly();

@@ -9,39 +9,38 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** What the nemesis does. */
+/** The faults that the soak test injects. */
 enum Fault {
-  /** SIGSTOP, and SIGCONT after a while. */
+  /** Pauses a worker with SIGSTOP, and resumes it later. */
   WORKER_STOP(false, "worker stopped"),
-  /** SIGKILL; a new one takes its place. */
+  /** Kills a worker with SIGKILL, and starts a replacement. */
   WORKER_KILL(false, "worker killed"),
-  /** SIGSTOP, and SIGCONT before it counts as dead. */
+  /** Pauses a server with SIGSTOP, too briefly to trigger a failover. */
   SERVER_STOP(false, "server stopped"),
-  /** SIGKILL of a server that takes writes, and a start with nothing in it. */
+  /** Kills a primary with SIGKILL, and restarts it without its data. */
   SERVER_KILL(true, "server killed"),
   /** All connections of a worker are reset, and new ones refused. */
   LINK_CUT(false, "link cut"),
-  /** What a worker sends and hears takes its time. */
+  /** Delays a worker's requests and replies. */
   LINK_SLOW(false, "link slow"),
-  /** What a worker sends, or what it would hear, is swallowed. */
+  /** Silently drops either a worker's requests or its replies. */
   LINK_ONE_WAY(false, "link one-way"),
-  /** All packets from and to a server that takes writes are dropped. */
+  /** Drops all packets to and from a primary. */
   PARTITION(true, "partition"),
-  /** Only those between it and other servers: workers go on using it while it is replaced. */
+  /**
+   * Isolates a primary from the other servers, so that workers keep using it during the failover.
+   */
   SPLIT_BRAIN(true, "split brain"),
-  /** CLIENT PAUSE. */
   CLIENT_PAUSE(false, "CLIENT PAUSE"),
-  /** CLIENT KILL of all clients. */
   CLIENT_KILL(false, "CLIENT KILL"),
-  /** SCRIPT FLUSH. */
   SCRIPT_FLUSH(false, "SCRIPT FLUSH"),
-  /** CONFIG SET maxmemory 1mb, and back. */
+  /** Temporarily sets maxmemory to 1 MB. */
   OUT_OF_MEMORY(false, "out of memory"),
-  /** A replica takes over from a server that is well. */
+  /** Promotes a replica while its primary is healthy. */
   FAILOVER(true, "failover"),
   /** A slot with keys in it moves to another master. */
   SLOT_MOVE(true, "slot moved"),
-  /** The clock of a server jumps, and back after a while. */
+  /** Temporarily shifts a server's clock. */
   CLOCK_JUMP(false, "clock jump");
 
   private final boolean alone;
@@ -52,7 +51,7 @@ enum Fault {
     this.description = description;
   }
 
-  /** Tells whether it takes servers that are well, but for this. */
+  /** Returns whether this fault needs healthy servers, and so cannot be combined with another. */
   boolean isAlone() {
     return alone;
   }

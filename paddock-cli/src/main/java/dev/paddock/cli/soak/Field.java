@@ -15,19 +15,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The servers of a topology, and what can be done to them. */
+/** The Redis servers of one topology, with operations that inject faults. */
 interface Field extends AutoCloseable {
   long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(90);
 
-  /** Twice the time after which Sentinels and clusters give a failover up. */
+  /** Twice the time after which Sentinel and Cluster abandon a failover. */
   long FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * Starts servers.
+   * Starts the servers and waits until they are ready.
    *
-   * @param topology how they are arranged
-   * @param program runs a server; null for the test kit's choice
-   * @return servers that are ready
+   * @param program the server executable, or null for the test kit's default
    */
   static Field start(Topology topology, @Nullable Path program) {
     return switch (topology) {
@@ -37,49 +35,50 @@ interface Field extends AutoCloseable {
     };
   }
 
-  /** Where Paddock is told that they are. */
+  /** Returns the URIs that Paddock connects to. */
   List<String> uris();
 
-  /** Those that keep data. */
+  /** Returns the data servers, without Sentinels. */
   List<RedisServerProcess> servers();
 
-  /** All of them, also such as do not run now. */
+  /** Returns all processes, including Sentinels and stopped servers. */
   List<RedisServerProcess> processes();
 
   default List<Long> pids() {
     return processes().stream().map(RedisServerProcess::pid).toList();
   }
 
-  /** Ways to single servers that all workers share; empty if each worker has its own to all. */
+  /**
+   * Returns the per-server proxies that all workers share, or an empty list if workers have their
+   * own.
+   */
   default List<Links> sharedLinks() {
     return List.of();
   }
 
-  /** What can't be done to them, and why. */
+  /** Returns the faults that this topology does not support, each with the reason. */
   Map<Fault, String> leftOut();
 
-  /** Chooses a server that takes writes. */
   RedisServerProcess writable(SplittableRandom random);
 
-  /** Says who takes writes; the text changes when somebody takes over. */
+  /** Returns a description of the current primaries, which changes after a failover. */
   String whoRules();
 
-  /** Waits until all is as it should be after a change of who takes writes. */
+  /** Waits until the topology is stable after a failover or restart. */
   void awaitSettled();
 
-  /** Kills a server that takes writes, waits for what takes its place, and starts it again. */
+  /** Kills a primary, waits for any failover, and restarts the killed server. */
   void kill(SplittableRandom random);
 
-  /** Lets a replica take over. */
+  /** Promotes a replica. */
   void failOver(SplittableRandom random);
 
-  /** Moves a slot. */
   void moveSlot(SplittableRandom random);
 
   @Override
   void close();
 
-  /** Waits until something holds; what can't be asked is asked again. */
+  /** Polls until the condition is true, treating Redis errors as false. */
   static void await(String what, BooleanSupplier condition) throws InterruptedException {
     long start = System.nanoTime();
     while (!holds(condition)) {
@@ -90,7 +89,10 @@ interface Field extends AutoCloseable {
     }
   }
 
-  /** Asks for a failover until it has happened: servers accept one, and may give it up unsaid. */
+  /**
+   * Requests a failover until it happens, because servers may accept one and then silently abandon
+   * it.
+   */
   static void insist(Runnable ask, BooleanSupplier happened) {
     long[] nextNanos = {System.nanoTime()};
     try {

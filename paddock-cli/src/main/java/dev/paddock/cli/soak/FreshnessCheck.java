@@ -8,41 +8,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Judges reads of one key: one that began after an invalidation had been acknowledged returns
- * nothing older than the change before that invalidation. An invalidation may be lost with a
- * server, so it counts up to the next time at which servers may have forgotten.
+ * Checks that a read that starts after an acknowledged invalidation never returns an older version.
+ * The read is exempt if the servers may have lost the invalidation in the meantime.
  */
 final class FreshnessCheck {
   /**
-   * An invalidation that was acknowledged.
+   * An acknowledged invalidation.
    *
-   * @param version the version of the source before it began
-   * @param begun when it began
-   * @param ended when it had been acknowledged
+   * @param version the source's version when the invalidation began
    */
   record Invalidation(long version, long begun, long ended) {}
 
-  /**
-   * A read that returned a value.
-   *
-   * @param worker whose
-   * @param key the key
-   * @param begun when it began
-   * @param ended when it ended
-   * @param version what it returned
-   */
+  /** A read that returned a value. */
   record Read(String worker, int key, long begun, long ended, long version) {}
 
   private FreshnessCheck() {}
 
-  /**
-   * Judges one read.
-   *
-   * @param read the read
-   * @param invalidations of its key, in any order
-   * @param forgetful when servers may have forgotten
-   * @return what is wrong, or nothing
-   */
+  /** Checks one read against the invalidations of its key, which may be in any order. */
   static List<Violation> judge(Read read, List<Invalidation> invalidations, List<Span> forgetful) {
     List<Violation> violations = new ArrayList<>();
     Invalidation latest = null;

@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Notices when this process does not run: stopped, or starved by others. What took longer then is
- * nobody's fault.
+ * Detects when this process is paused or starved of CPU, so that the delay is not blamed on
+ * Paddock.
  */
 final class Heartbeat implements Runnable {
-  /** The beat may be late by this much without a word. */
+  /** A heartbeat may be this late before it counts as a stall. */
   private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
   private final Consumer<Said> said;

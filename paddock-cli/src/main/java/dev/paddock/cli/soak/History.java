@@ -17,18 +17,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** What the workers of one topology said. Thread-safe. */
+/** Records the workers' messages for one topology and runs the checks on them. Thread-safe. */
 final class History {
-  /** Stopped workers say late what happened early, so reads are judged late. */
+  /** Reads are checked after this delay, because a paused worker reports its events late. */
   private static final long READ_LAG_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** An invalidation that took longer may have met a connection that broke. */
+  /** An invalidation that takes longer than this may have been resent after a reconnect. */
   private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** A put that failed invalidates the key, and what was given up may be executed late. */
+  /** How long after a failed put the resulting invalidation may still remove the value. */
   private static final long REMOVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Enough to see what is wrong. */
+  /** Further violations are counted but not listed. */
   private static final int VIOLATIONS_MAX = 50;
 
   private record Call(String worker, int key, long begun, long ended, long result) {}
@@ -56,15 +56,13 @@ final class History {
   private @Nullable Span health;
   private long endNanos = Long.MAX_VALUE;
 
-  /** Faults at which servers may forget what they acknowledged; the last may still go on. */
+  /** The periods in which servers may have lost acknowledged writes. The last may still be open. */
   private final List<Span> forgetful = new ArrayList<>();
 
-  /** Those, and clocks that jumped, at which values and leases end at odd times. */
+  /** The periods of data loss or clock jumps, in which values and leases may end unexpectedly. */
   private final List<Span> unsteady = new ArrayList<>();
 
-  /**
-   * What is said of later than this does not count: the processes were being ended from outside.
-   */
+  /** Ignores violations after the given time, when the processes were being shut down. */
   void endAt(long nanos) {
     lock.lock();
     try {
@@ -74,7 +72,6 @@ final class History {
     }
   }
 
-  /** Counts something. */
   void count(String what, long n) {
     lock.lock();
     try {
@@ -84,7 +81,7 @@ final class History {
     }
   }
 
-  /** A time that has begun. */
+  /** A period that has started and lasts until {@link #end} is called. */
   final class Time {
     private final long from;
     private final List<List<Span>> lists;
@@ -108,7 +105,7 @@ final class History {
     }
   }
 
-  /** Servers may forget from now on what they acknowledged. */
+  /** Starts a period in which servers may lose acknowledged writes. */
   Time forgetful(long from) {
     lock.lock();
     try {
@@ -118,7 +115,10 @@ final class History {
     }
   }
 
-  /** Clocks are wrong from now on, so values and leases end at odd times. */
+  /**
+   * Starts a period in which a server's clock is wrong, so values and leases expire at unexpected
+   * times.
+   */
   Time unsteady(long from) {
     lock.lock();
     try {
@@ -128,12 +128,7 @@ final class History {
     }
   }
 
-  /**
-   * Tells whether a worker is in the middle of a load.
-   *
-   * @param worker which one
-   * @return true if one under a lease has begun and not ended
-   */
+  /** Returns whether the worker is currently loading under a lease. */
   boolean isLoading(String worker) {
     lock.lock();
     try {
@@ -144,7 +139,6 @@ final class History {
     }
   }
 
-  /** Tells whether servers may be forgetting now. */
   boolean isForgetful(long now) {
     lock.lock();
     try {
@@ -154,12 +148,7 @@ final class History {
     }
   }
 
-  /**
-   * Nothing is harmed any more.
-   *
-   * @param span since when, and until when calls went on
-   * @param expected what has to happen in that time, as {@link #happened} names it
-   */
+  /** Records the fault-free period at the end of the run, and the events that must occur in it. */
   void recovering(Span span, Set<String> expected) {
     lock.lock();
     try {
@@ -184,7 +173,6 @@ final class History {
     }
   }
 
-  /** Adds a violation that needs no judging. */
   void violation(Violation violation) {
     lock.lock();
     try {
@@ -203,12 +191,7 @@ final class History {
     }
   }
 
-  /**
-   * Takes what a worker said.
-   *
-   * @param worker which one; a worker that takes the place of another has another name
-   * @param said what
-   */
+  /** Records a worker's message. A replacement worker must have a new name. */
   void take(String worker, Said said) {
     lock.lock();
     try {
@@ -244,8 +227,8 @@ final class History {
       if (load != null) {
         load.lostAt = lost.at();
       }
-      // Lost between the grant and the begin of the load, as in a process that was stopped just
-      // then, it leaves a load without a lease.
+      // If the worker was paused between the grant and the start of the load, the lost lease
+      // explains an unleased load.
       unprotected.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.at());
       counts.merge("leasesLost", 1L, Long::sum);
     } else if (said instanceof Said.Invalidating begins) {
@@ -294,7 +277,7 @@ final class History {
     List<LoadCheck.Reason> reasons =
         invalidations.computeIfAbsent(said.key(), key -> new ArrayList<>());
     if (!said.acknowledged() || said.ended() - said.begun() > AGAIN_NANOS) {
-      // What was under way when its connection broke is sent again, and may happen twice.
+      // A command that is in flight when its connection breaks is resent, so it may run twice.
       reasons.add(
           new LoadCheck.Reason(
               "invalidated again",
@@ -302,7 +285,7 @@ final class History {
               said.acknowledged() ? said.ended() : Long.MAX_VALUE));
     }
     if (!said.acknowledged()) {
-      // It may still be on its way, so its reason stays open.
+      // The invalidation may still arrive, so it can justify a load at any later time.
       counts.merge("invalidationsUnacknowledged", 1L, Long::sum);
       return;
     }
@@ -354,7 +337,7 @@ final class History {
     }
   }
 
-  /** Judges reads that are old enough for all that concerns them to have been said. */
+  /** Checks the reads that are old enough for all related messages to have arrived. */
   void judgeReads() {
     judgeReads(System.nanoTime() - READ_LAG_NANOS);
   }
@@ -371,7 +354,7 @@ final class History {
         }
       }
       calls = left;
-      // Only the last invalidations matter to the reads to come.
+      // Only the latest invalidations matter for future reads.
       acknowledged.values().forEach(all -> forget(all, until));
     } finally {
       lock.unlock();
@@ -400,7 +383,7 @@ final class History {
       add(wait.with(ofKey(call.key, wait.at())));
     }
     if (call.result > 0 && (!Said.Reads.isLeased(call.result) || isServedInOutage(call))) {
-      // While the store fails a process, its callers share loads of which nothing can be proven.
+      // During an outage, callers share local loads, whose freshness is not guaranteed.
       counts.merge("callsNotJudged", 1L, Long::sum);
     } else if (call.result > 0) {
       happened(
@@ -421,13 +404,7 @@ final class History {
     return first != null && first <= call.ended;
   }
 
-  /**
-   * Judges all that is left, once everything has been said.
-   *
-   * @param lastValues the last values of the fenced registers, then of the unfenced ones; {@link
-   *     RegisterCheck#UNKNOWN} where they could not be read
-   * @return what was found and counted
-   */
+  /** Runs the remaining checks after the workers have finished. */
   Findings judge(LastValues lastValues) {
     judgeReads(Long.MAX_VALUE);
     lock.lock();
@@ -468,7 +445,10 @@ final class History {
     }
   }
 
-  /** What is known of a key around a moment; reads are kept only until they are judged. */
+  /**
+   * Lists a key's events around the given time. Reads that were checked earlier are no longer
+   * available.
+   */
   private List<String> ofKey(int key, long at) {
     Recent recent = new Recent(at);
     for (LoadCheck.Load load : loads.getOrDefault(key, List.of())) {
@@ -539,18 +519,13 @@ final class History {
         .anyMatch(at -> from <= at && at <= to);
   }
 
-  /** The registers as they are in the end. */
+  /** The final register values, or {@link RegisterCheck#UNKNOWN} where they could not be read. */
   interface LastValues {
     long fenced(int register);
 
     long unfenced(int register);
   }
 
-  /**
-   * What came of it.
-   *
-   * @param counts how often what happened
-   * @param violations those found, or the first of them
-   */
+  /** The event counts and the first violations. */
   record Findings(Map<String, Long> counts, List<Violation> violations) {}
 }

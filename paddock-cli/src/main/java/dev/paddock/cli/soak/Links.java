@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Ways to servers that can be cut: of one worker to all, or of all workers to one. */
+/** A group of fault proxies: from one worker to all servers, or from all workers to one server. */
 final class Links implements AutoCloseable {
   private final Map<Integer, FaultProxy> proxies = new LinkedHashMap<>();
 
@@ -21,7 +21,7 @@ final class Links implements AutoCloseable {
     servers.forEach(server -> proxies.put(server.port(), FaultProxy.to(server.port())));
   }
 
-  /** Port of a server to port of the way to it. */
+  /** Returns a map from each server's port to its proxy's port. */
   Map<Integer, Integer> ports() {
     Map<Integer, Integer> ports = new TreeMap<>();
     proxies.forEach((server, proxy) -> ports.put(server, proxy.port()));
@@ -50,7 +50,10 @@ final class Links implements AutoCloseable {
     all().forEach(FaultProxy::heal);
   }
 
-  /** What was swallowed is missing, so what would follow it makes no sense. */
+  /**
+   * Removes the fault and resets the connections, whose streams are corrupt after bytes were
+   * dropped.
+   */
   void healAndReconnect() {
     all().forEach(FaultProxy::healByCut);
   }

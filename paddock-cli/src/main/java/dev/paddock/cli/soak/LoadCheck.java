@@ -11,40 +11,42 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the loads of one key: each load under a lease, but the first, needs a reason that came up
- * since the one before it, and each reason is good for one load. Reasons are the end of a stored
- * value, an invalidation, a lease that was lost, and a load that came to nothing.
+ * Checks that a key is not loaded needlessly. Each leased load after the first needs a reason that
+ * arose since the previous load: an expiry, an invalidation, a lost lease, or a load that stored
+ * nothing. Each reason justifies only one load.
  */
 final class LoadCheck {
   /**
-   * A process judges the age of a value by an estimate of the server's clock, which is off by a
-   * round trip at most; a command's longest wait bounds that.
+   * How early a value may appear to expire. A process's estimate of the server's clock can be off
+   * by one round trip, which the command timeout bounds.
    */
   static final long EARLY_NANOS = Terms.COMMAND_TIMEOUT.toNanos();
 
-  /** For how long before and after an unprotected load its reason may have been told. */
+  /**
+   * The cause of an unleased load must be reported within this time before or after the load
+   * starts.
+   */
   private static final long CAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** A load as the history has it. */
   static final class Load {
     final String worker;
     final int key;
     final long begun;
     final boolean leased;
 
-    /** {@link Long#MAX_VALUE} if its worker was killed before its end. */
+    /** When the load ended, or {@link #NEVER} if its worker was killed first. */
     long ended = NEVER;
 
     boolean failed;
 
-    /** Null if it was not told. */
+    /** The outcome of storing the value, or null if none was reported. */
     @Nullable String fill;
 
     long fillAt = NEVER;
 
-    /** {@link Long#MAX_VALUE} if it was not lost, as far as anybody knows. */
+    /** When the lease was reported lost, or {@link #NEVER}. */
     long lostAt = NEVER;
 
     Load(String worker, int key, long begun, boolean leased) {
@@ -59,33 +61,21 @@ final class LoadCheck {
     }
   }
 
-  /**
-   * Why there may be one more load.
-   *
-   * @param what in a word
-   * @param from from when on
-   * @param to until when it may have come up
-   */
+  /** An event that justifies one more load, and the interval in which it may have occurred. */
   record Reason(String what, long from, long to) {}
 
   /**
-   * What came of it.
+   * The result of checking one key.
    *
-   * @param judged loads under a lease that were judged
-   * @param unleased loads without a lease, or beside one
-   * @param passedOver loads at times at which servers forget, so that anything may be loaded again
-   * @param violations those without a reason
+   * @param judged the number of leased loads that were checked
+   * @param unleased the number of loads without an exclusive lease
+   * @param passedOver the number of loads exempted because of data loss or a clock jump
    */
   record Outcome(int judged, int unleased, int passedOver, List<Violation> violations) {}
 
   private LoadCheck() {}
 
-  /**
-   * Finds the reasons that loads themselves give.
-   *
-   * @param loads of one key
-   * @return the reasons
-   */
+  /** Derives reasons for reloading a key from the outcomes of its earlier loads. */
   static List<Reason> reasons(List<Load> loads) {
     List<Reason> reasons = new ArrayList<>();
     for (Load load : loads) {
@@ -104,15 +94,7 @@ final class LoadCheck {
     return reasons;
   }
 
-  /**
-   * Judges.
-   *
-   * @param loads of one key
-   * @param invalidations of that key
-   * @param forgetful when servers may have forgotten
-   * @param causes for loads without a lease: when each worker told one
-   * @return what came of it
-   */
+  /** Checks the loads of one key. */
   static Outcome judge(
       List<Load> loads, List<Reason> invalidations, List<Span> forgetful, Causes causes) {
     List<Load> ordered = new ArrayList<>(loads);
@@ -158,7 +140,7 @@ final class LoadCheck {
     return new Outcome(judged, unleased, passedOver, violations);
   }
 
-  /** Knows when workers told why they load without a lease. */
+  /** Looks up whether a worker reported a cause for unleased loads during an interval. */
   @FunctionalInterface
   interface Causes {
     boolean near(String worker, long from, long to);

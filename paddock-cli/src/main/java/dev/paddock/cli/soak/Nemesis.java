@@ -24,19 +24,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does harm, one fault at a time or two, with times of health between. Its seed decides what it
- * does and for how long; what comes of that, the machine decides too. Faults are drawn from a bag
- * that holds each kind once, so that a short soak meets many of them.
+ * Injects one or two faults at a time, with healthy periods in between. The seed determines the
+ * faults and their durations, but their effects also depend on timing. Faults are drawn without
+ * replacement, so that even a short run covers many kinds.
  */
 final class Nemesis {
   private static final long ALONE_NANOS_MIN = TimeUnit.SECONDS.toNanos(10);
   private static final long LOAD_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
   private static final int TWO_PERCENT = 25;
 
-  /** After servers forgot: what was stored in between has ended by then. */
+  /** Extends a period of data loss until the values stored during it have expired. */
   private static final long AFTERMATH_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-  /** Lifts a fault. */
+  /** Undoes a fault. */
   @FunctionalInterface
   private interface Healing {
     void heal() throws IOException, InterruptedException;
@@ -75,18 +75,14 @@ final class Nemesis {
     this.progress = progress;
   }
 
-  /** How often each fault was injected, by its name. */
+  /** Returns how often each fault was injected, by name. */
   Map<String, Integer> injected() {
     Map<String, Integer> all = new TreeMap<>();
     injected.forEach((fault, n) -> all.put(fault.description(), n));
     return all;
   }
 
-  /**
-   * Does harm until the time is up.
-   *
-   * @param endNanos when
-   */
+  /** Injects faults until the deadline. */
   void run(long endNanos) throws IOException, InterruptedException {
     while (left(endNanos) > 0) {
       TimeUnit.MILLISECONDS.sleep(
@@ -132,8 +128,9 @@ final class Nemesis {
       }
       bag.addAll(all);
     }
-    Fault fault = bag.poll(); // Null if this topology can have none of those that were chosen.
-    // What takes servers long would outlast a soak that is about to end.
+    Fault fault =
+        bag.poll(); // The fault is null if this topology supports none of the selected faults.
+    // Skip slow faults when the run is about to end.
     return fault != null && fault.isAlone() && left(endNanos) < ALONE_NANOS_MIN ? null : fault;
   }
 
@@ -202,7 +199,7 @@ final class Nemesis {
     return () -> crew.resume(slot);
   }
 
-  /** Harm in the middle of a load shows more; if there is none soon, it comes all the same. */
+  /** Waits briefly for the worker to start a load, because a fault during a load tests more. */
   private void awaitLoad(int slot) throws InterruptedException {
     long start = System.nanoTime();
     while (!crew.isLoading(slot) && System.nanoTime() - start < LOAD_NANOS_MAX) {
@@ -275,7 +272,7 @@ final class Nemesis {
       partitions.fromAll(server);
     }
     try {
-      // Long enough for the others to replace it.
+      // Wait long enough to trigger a failover.
       TimeUnit.MILLISECONDS.sleep(random.nextInt(7000, 10_000));
     } finally {
       partitions.heal();
@@ -290,7 +287,7 @@ final class Nemesis {
           return () -> {};
         }
         server.pause();
-        // Short: a server that is silent for longer is replaced.
+        // Keep the pause short enough not to trigger a failover.
         TimeUnit.MILLISECONDS.sleep(random.nextInt(200, 1500));
         server.resume();
         return () -> {};

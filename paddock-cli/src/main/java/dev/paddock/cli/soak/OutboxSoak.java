@@ -116,7 +116,7 @@ final class OutboxSoak {
     }
   }
 
-  /** Returns the primary as soon as there is one again. */
+  /** Injects the fault, waits until a primary is available again, and returns that primary. */
   private RedisServerProcess inject(RedisFault fault)
       throws IOException, SQLException, InterruptedException {
     redis.awaitSync();
@@ -147,7 +147,7 @@ final class OutboxSoak {
         .forEach(replica -> Console.command(replica, "CONFIG", "SET", "masterauth", password));
   }
 
-  /** Reads through a new connection, which knows nothing but what Redis holds. */
+  /** Counts stale values through a new client, so that no local state can hide what Redis holds. */
   private OutboxReport.Round check(RedisFault fault, RedisServerProcess primary)
       throws IOException, SQLException {
     long recovered = System.nanoTime();

@@ -74,7 +74,10 @@ final class OutboxWriter {
     }
   }
 
-  /** Returns false if it stopped between the commit and the invalidations, to be killed there. */
+  /**
+   * Updates one item. Returns false if told to stop between the commit and the invalidations, where
+   * the coordinator kills this process.
+   */
   private boolean write(int key) throws SQLException {
     items.guarded.get(key, this::load);
     items.control.get(key, this::load);

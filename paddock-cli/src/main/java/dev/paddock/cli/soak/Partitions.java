@@ -13,26 +13,22 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * Cuts a server off by dropping packets, which a proxy can't: nobody is told, an attempt to connect
- * hangs, what was sent arrives after the healing, and the links between servers are hit too. For
- * one thread.
+ * Simulates network partitions by dropping packets. Unlike with a proxy, neither side is notified,
+ * connection attempts hang, pending data arrives after healing, and traffic between servers is
+ * affected too. Not thread-safe.
  */
 final class Partitions {
-  /*
-   * The whole soak runs in a network namespace with nothing but a loopback interface, so no rule
-   * touches the machine's own network or outlives the soak.
-   *
-   * All have one address there. Who is called is told by the port; who calls, by the group of the
-   * socket: each server runs under a group of its own, made of its process id. The first packet of
-   * a caller marks its connection, which is dead in both directions from then on.
-   */
+  /* The soak test runs in its own network namespace, so its firewall rules cannot affect the host or outlive the run. All processes share the loopback address. The rules therefore identify a destination by its port, and a sender by its group ID, which each server derives from its PID. The first matching packet marks its connection, which is then blocked in both directions. */
   private static final long GROUP_MIN = 100_000;
   private static final int CLUSTER_BUS_OFFSET = 10_000;
   private static final String TABLE = "inet soak";
 
   private final Path folder;
 
-  /** Marks stay on connections that survive, so each cut has its own. */
+  /**
+   * The connection mark of the current partition. Each needs a new one, because surviving
+   * connections keep theirs.
+   */
   private int mark;
 
   private Partitions(Path folder) {
@@ -40,11 +36,11 @@ final class Partitions {
   }
 
   /**
-   * Takes over the network namespace of this process, if that is new, and brings its loopback
-   * interface up. To be called before anything listens or connects.
+   * Checks that this process is in a new network namespace, and brings up its loopback interface.
+   * Call this before opening any socket.
    *
-   * @param folder for a script
-   * @throws SoakException if packets can't be dropped here; says why
+   * @param folder where to write the server's wrapper script
+   * @throws SoakException if packets cannot be dropped on this machine
    */
   static Partitions inOwnNetwork(Path folder) throws InterruptedException {
     if (!run("ip", "-o", "link", "show", "up").isBlank()) {
@@ -54,7 +50,7 @@ final class Partitions {
     run("ip", "link", "set", "lo", "up");
     run("setpriv", "--regid=" + GROUP_MIN, "--clear-groups", "true");
     Partitions partitions = new Partitions(folder);
-    // Fails here, not in the middle of the soak, where the kernel lacks a part.
+    // Fail now instead of mid-run if the kernel lacks a required feature.
     partitions.drop("meta skgid " + GROUP_MIN);
     partitions.heal();
     return partitions;
@@ -72,7 +68,9 @@ final class Partitions {
     }
   }
 
-  /** Returns a program that runs a server so that it can be cut off. */
+  /**
+   * Returns a wrapper script that runs the server under its own group ID, for the firewall rules.
+   */
   Path program(Path server) throws IOException {
     Path script = folder.resolve("server-in-own-group");
     Files.writeString(
@@ -117,7 +115,7 @@ final class Partitions {
     for (String match : matches) {
       rules.append(match).append(" ct mark set ").append(mark).append("; ");
     }
-    // Dropped on arrival: a sender learns of what is dropped on its way out.
+    // Drop on input, because dropping on output would return an error to the sender.
     run(
         "nft",
         "table "

@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** What happened to one key or register around a moment, in words. Not thread-safe. */
+/**
+ * Collects the events of one key or register around a violation, for the report. Not thread-safe.
+ */
 final class Recent {
-  /** Enough to judge by, and not more than a screen. */
+  /** Keeps the excerpt to one screen. */
   static final int LINES_MAX = 24;
 
-  /**
-   * What comes after the moment can't be its cause, but shows what became of what was under way.
-   */
+  /** The number of events to show after the violation. They reveal how pending operations ended. */
   private static final int AFTER_MAX = 4;
 
   private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -27,28 +27,19 @@ final class Recent {
   private final long moment;
   private final List<Event> events = new ArrayList<>();
 
-  /**
-   * Begins with nothing.
-   *
-   * @param moment when the violation was, on the monotonic clock
-   */
   Recent(long moment) {
     this.moment = moment;
   }
 
-  /** Adds something, unless it is far from the moment or has not happened. */
+  /** Adds an event, unless it never happened or is too far from the violation. */
   void add(long at, String what) {
-    // A time that is not known is the greatest number, and a difference of it would overflow.
+    // Long.MAX_VALUE means "never", and subtracting from it could overflow.
     if (at != Long.MAX_VALUE && Math.abs(at - moment) <= WINDOW_NANOS) {
       events.add(new Event(at, what));
     }
   }
 
-  /**
-   * Returns the last of it.
-   *
-   * @return lines in the order of time, each with its distance from the moment in seconds
-   */
+  /** Formats the nearest events in chronological order, with their offsets from the violation. */
   List<String> lines() {
     List<Event> ordered = new ArrayList<>(events);
     ordered.sort(Comparator.comparingLong(Event::at));

@@ -8,21 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Judges the time after the last fault has been lifted: whoever waits gets through, and what is
- * loaded is stored again.
- */
+/** Checks that leases are granted and values are stored again after the last fault. */
 final class RecoveryCheck {
   private RecoveryCheck() {}
 
-  /**
-   * Judges.
-   *
-   * @param health when nothing was harmed any more
-   * @param expected what has to happen, in words
-   * @param happened what did
-   * @return what is wrong
-   */
+  /** Returns a violation for each expected event that did not happen in the recovery period. */
   static List<Violation> judge(Span health, Set<String> expected, Set<String> happened) {
     List<Violation> violations = new ArrayList<>();
     for (String what : expected) {

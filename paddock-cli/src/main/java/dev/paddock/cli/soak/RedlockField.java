@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Five masters that know nothing of each other. All clients of such a group must know them by the
- * same names, so the workers share the ways to them.
+ * Five independent Redlock servers. All clients must use the same server addresses, so the workers
+ * share the proxies.
  */
 final class RedlockField implements Field {
   private static final int SIZE = 5;
@@ -99,7 +99,9 @@ final class RedlockField implements Field {
     return "all";
   }
 
-  /** Waits until all may vote: the servers that forgot must not, for as long as a lease lasts. */
+  /**
+   * Waits until all servers vote. A restarted server may not vote for one maximum lease duration.
+   */
   @Override
   public void awaitSettled() {
     LeaseLock lock = looking;

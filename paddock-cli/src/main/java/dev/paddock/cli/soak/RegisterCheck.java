@@ -11,31 +11,24 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Judges the updates of one register: each raises what it read by one, so two acknowledged updates
- * to the same number are one update and one that was lost.
+ * Checks a register (a database counter) for lost updates. Each update increments the value that it
+ * read, so if two write the same number, one was lost.
  */
 final class RegisterCheck {
-  /** Says that the last value is not known. */
+  /** Stands for a final value that could not be read. */
   static final long UNKNOWN = -1;
 
   /**
    * An update that the database acknowledged.
    *
-   * @param token the token of the lease under which it was made
-   * @param to what it wrote
-   * @param at when it had been acknowledged
+   * @param token the fencing token of the writer's lease
+   * @param to the value written
    */
   record Update(long token, long to, long at) {}
 
   private RegisterCheck() {}
 
-  /**
-   * Counts.
-   *
-   * @param updates all that were acknowledged
-   * @param last the value in the end; {@link #UNKNOWN} if it could not be read
-   * @return how many of them were lost
-   */
+  /** Counts the lost updates, given the register's final value or {@link #UNKNOWN}. */
   static long lost(List<Update> updates, long last) {
     Set<Long> reached = new HashSet<>();
     updates.forEach(update -> reached.add(update.to));
@@ -43,14 +36,7 @@ final class RegisterCheck {
     return updates.size() - kept;
   }
 
-  /**
-   * Judges the fenced twin.
-   *
-   * @param register which register
-   * @param updates all that were acknowledged
-   * @param last the value in the end; {@link #UNKNOWN} if it could not be read
-   * @return what is wrong
-   */
+  /** Checks that a fenced register lost no updates and accepted tokens only in ascending order. */
   static List<Violation> judge(int register, List<Update> updates, long last) {
     List<Violation> violations = new ArrayList<>();
     long lost = lost(updates, last);

@@ -25,10 +25,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Counters in a database, each raised by whoever holds its lease: read, think, write what was read
- * plus one. Now and then the holder thinks for longer than its lease lasts. The fenced twin lets
- * the database compare tokens, at the read too: a later holder has then shut out the earlier ones
- * before it looks at what they left.
+ * A workload that increments database counters (registers) under leases: read, pause, write. Some
+ * pauses outlast the lease.
+ *
+ * <p>Each register has a fenced and an unfenced copy. The fenced copy checks the token on reads as
+ * well as writes, so a new holder locks out earlier holders before it reads.
  */
 final class Registers {
   private static final int LONG_PERCENT = 10;
@@ -60,7 +61,7 @@ final class Registers {
     }
   }
 
-  /** Starts anew: the leases of another group of servers know nothing of the tokens before. */
+  /** Recreates the tables, because fencing tokens from different deployments are not comparable. */
   static void reset(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("DROP TABLE IF EXISTS " + FenceTable.NAME);

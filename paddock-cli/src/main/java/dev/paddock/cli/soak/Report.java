@@ -10,16 +10,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a soak came to.
+ * The result of a soak test. The components are JSON properties.
  *
- * @param seed with which it can be run again
- * @param again the whole command that does
- * @param workloads what the workers did
- * @param topologies one for each group of servers
- * @param violations how many promises were not kept
- * @param bites whether the unfenced registers lost updates, which shows that the faults do harm
- * @param interrupted whether it was ended before its time
- * @param passed whether nothing is wrong
+ * @param again the command that repeats the run
+ * @param bites whether the unfenced registers lost updates, which proves that the faults had an
+ *     effect
  */
 record Report(
     long seed,
@@ -32,21 +27,13 @@ record Report(
     boolean passed) {
 
   /**
-   * One topology.
+   * The results for one topology. The fields of a workload that did not run are empty.
    *
-   * @param topology its name
-   * @param servers what it is
-   * @param seconds how long it took
-   * @param workers how many processes
-   * @param operations calls of caches, lookups, and updates of registers that came to an end
-   * @param faults how often which was injected
-   * @param leftOut which can't be, and why
-   * @param stampede what the caches did; empty without that workload
-   * @param register what the registers did; empty without that workload
-   * @param database where the registers were; empty without them
-   * @param counts all that was counted
-   * @param violations those found, or the first of them
-   * @param remarks what a reader should know
+   * @param servers a description of the topology
+   * @param operations the number of completed cache calls and register updates
+   * @param faults how often each fault was injected
+   * @param leftOut the faults that this machine cannot inject, each with the reason
+   * @param violations the first violations found
    */
   record Part(
       String topology,
@@ -64,25 +51,15 @@ record Report(
       List<String> remarks) {}
 
   /**
-   * What became of the updates of the registers.
+   * The update counts of the fenced or the unfenced registers.
    *
-   * @param acknowledged by the database
-   * @param rejected by the fence
-   * @param unknown the database failed
-   * @param lost acknowledged, and overwritten by somebody who had not seen them
+   * @param rejected updates that the fence refused
+   * @param unknown updates during which the database failed
+   * @param lost acknowledged updates that were overwritten by a writer that had not read them
    */
   record Twin(long acknowledged, long rejected, long unknown, long lost) {}
 
-  /**
-   * A violation as it is reported.
-   *
-   * @param check which check found it
-   * @param what what happened
-   * @param atSeconds when, from the begin of the topology
-   * @param expected what was promised
-   * @param actual what was seen
-   * @param recent what happened around it to the key or register that it concerns, a line each
-   */
+  /** A {@link Violation} in the report, timed from the start of its topology's run. */
   record Found(
       String check,
       String what,

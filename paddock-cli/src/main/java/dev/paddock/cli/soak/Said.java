@@ -9,8 +9,9 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.Map;
 
 /**
- * What a worker says: one line of JSON, sent at once, so that it is known even if the worker is
- * killed. All times are of the machine's monotonic clock, which all processes share.
+ * A message from a worker to the coordinator. Each is sent immediately as a line of JSON, so that
+ * it survives if the worker is killed. Times use the machine's monotonic clock, which all processes
+ * share.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "said")
 @JsonSubTypes({
@@ -34,35 +35,29 @@ import java.util.Map;
   @JsonSubTypes.Type(Said.Trouble.class)
 })
 sealed interface Said {
-  /** It is connected and has begun. */
+  /** The worker is connected and has started its workloads. */
   record Ready() implements Said {}
 
   /**
-   * Calls that have ended, in rows of {@value #WIDTH} numbers: key, when it began, when it ended,
-   * and the value that was returned or, below 1, what happened instead.
-   *
-   * @param rows all rows, one after the other
+   * A batch of finished reads, flattened into rows of {@value #WIDTH} numbers: key, start time, end
+   * time, and the value returned or a negative error code.
    */
-  @SuppressWarnings("ArrayRecordComponent") // Nobody compares them.
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record Reads(long[] rows) implements Said {
     static final int WIDTH = 4;
 
     /** The load that the caller waited for failed. */
     static final long LOAD_FAILED = -1;
 
-    /** The caller's wait was over. */
+    /** The caller timed out waiting for a load. */
     static final long TIMED_OUT = -2;
 
-    /** Any other exception, or null. */
+    /** The read returned null or threw an unexpected exception. */
     static final long ODD = -3;
 
     /**
-     * Makes the value of a load.
-     *
-     * @param version what the load found
-     * @param leased whether it ran under a lease; one that did not is not stored, so its value
-     *     comes from the caller's own process
-     * @return a number above 0
+     * Encodes a source version, and whether its load held a lease, as a positive cache value. An
+     * unleased value is never stored, so it can only come from the reader's own process.
      */
     static long value(long version, boolean leased) {
       return version * 2 + (leased ? 0 : 1);
@@ -77,159 +72,79 @@ sealed interface Said {
     }
   }
 
-  /**
-   * A call ended in a way that none should.
-   *
-   * @param key the key
-   * @param begun when it began
-   * @param ended when it ended
-   * @param error what came
-   */
+  /** A read returned null or threw an unexpected exception. */
   record OddError(int key, long begun, long ended, String error) implements Said {}
 
   /**
    * A load began.
    *
-   * @param key the key
-   * @param load its number, unique in the worker
-   * @param at when
-   * @param leased whether under a lease that nobody else has
+   * @param load the load's number, unique within the worker
+   * @param leased whether the load holds an exclusive lease
    */
   record LoadBegan(int key, long load, long at, boolean leased) implements Said {}
 
-  /**
-   * A load ended.
-   *
-   * @param key the key
-   * @param load its number
-   * @param at when
-   * @param failed whether it failed
-   */
   record LoadEnded(int key, long load, long at, boolean failed) implements Said {}
 
-  /**
-   * A loaded value was offered to the store.
-   *
-   * @param key the key
-   * @param at when that was known
-   * @param outcome the outcome; UNKNOWN if there was no answer
-   */
+  /** Paddock tried to store a loaded value. The outcome is UNKNOWN if Redis did not reply. */
   record FillEnded(int key, long at, String outcome) implements Said {}
 
   /**
-   * A caller got what its own process had loaded while the store could not take it, which may be
-   * older than an invalidation elsewhere.
-   *
-   * @param key the key
-   * @param at when, between the begin and the end of that call
+   * A read returned a value that its own process loaded during an outage. Such a value may predate
+   * another process's invalidation.
    */
   record OutageServed(int key, long at) implements Said {}
 
-  /**
-   * A fill lease was lost.
-   *
-   * @param key the key
-   * @param at when the worker was told
-   */
+  /** A fill lease was lost. */
   record LeaseLost(int key, long at) implements Said {}
 
   /**
-   * A reason for loads without a lease: the store failed, or a value may not be stored. Said at
-   * intervals only.
-   *
-   * @param at when
-   * @param why what
+   * An event that explains unleased loads, such as a store failure. These messages are
+   * rate-limited.
    */
   record Unprotected(long at, String why) implements Said {}
 
-  /**
-   * What is stored could not be used.
-   *
-   * @param at when
-   * @param why the reason
-   */
+  /** A stored value could not be decoded. */
   record Unreadable(long at, String why) implements Said {}
 
-  /**
-   * The source has been changed, and an invalidation begins.
-   *
-   * @param key the key
-   * @param version the version after the change
-   * @param at when
-   */
+  /** The source has changed to the given version, and the key is about to be invalidated. */
   record Invalidating(int key, long version, long at) implements Said {}
 
-  /**
-   * An invalidation ended.
-   *
-   * @param key the key
-   * @param version the version after the change
-   * @param begun when it began
-   * @param ended when it ended
-   * @param acknowledged false if it threw, and so may not have happened
-   */
+  /** An invalidation ended. If it was not acknowledged, it may or may not have taken effect. */
   record Invalidated(int key, long version, long begun, long ended, boolean acknowledged)
       implements Said {}
 
   /**
-   * The value that is always there has been stored, or a try to do so has ended.
-   *
-   * @param begun when that began
-   * @param ended when it ended
-   * @param acknowledged false if it threw; the key is then invalidated as far as possible
+   * A put of the canary value ended. If it was not acknowledged, Paddock tries to invalidate the
+   * key.
    */
   record AnchorPut(long begun, long ended, boolean acknowledged) implements Said {}
 
-  /**
-   * The value that is always there was said to be missing.
-   *
-   * @param begun when the lookup began
-   * @param ended when it ended
-   */
+  /** A lookup reported the canary value as missing. */
   record AnchorMissed(long begun, long ended) implements Said {}
 
-  /**
-   * The worker did not run, or hardly.
-   *
-   * @param from since when
-   * @param to until when
-   */
+  /** The worker was paused or starved of CPU during this interval. */
   record Stalled(long from, long to) implements Said {}
 
   /**
-   * An update of a register was tried.
+   * The worker tried to update a register.
    *
-   * @param fenced which twin
-   * @param register which register
-   * @param token the token of the lease
+   * @param token the fencing token of its lease
    * @param to the value written
-   * @param at when it ended
-   * @param outcome what came of it
    */
   record Wrote(boolean fenced, int register, long token, long to, long at, Write outcome)
       implements Said {}
 
-  /** What came of an update. */
   enum Write {
-    /** The database acknowledged it. */
     ACKNOWLEDGED,
-    /** The fence refused it. */
+    /** The fence refused the update. */
     REJECTED,
-    /** The database failed. */
+    /** The database failed, so the update may or may not have been applied. */
     UNKNOWN
   }
 
-  /**
-   * All calls have ended.
-   *
-   * @param counts how often what happened
-   */
+  /** The worker has finished all calls, and reports its event counts. */
   record Done(Map<String, Long> counts) implements Said {}
 
-  /**
-   * Something failed that nobody had foreseen.
-   *
-   * @param message what
-   */
+  /** The worker failed unexpectedly. */
   record Trouble(String message) implements Said {}
 }

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A primary with replicas, and Sentinels that replace it. */
+/** A primary with replicas and Sentinels. */
 final class SingleField implements Field {
-  /** Longer than a server is stopped or made to wait. */
+  /** Longer than any injected server pause, so that pauses do not trigger a failover. */
   private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
 
   private final SentinelGroup group;

@@ -33,19 +33,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs topologies, one after another, and cleans up whatever happens. */
+/** Runs the soak test on each topology in turn, and always cleans up. */
 final class Soak implements AutoCloseable {
-  /** Ctrl-C reaches all processes at once: what they said shortly before may be its doing. */
+  /** Ctrl-C may reach the other processes first, so violations this close to it are ignored. */
   private static final long INTERRUPT_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final int WORKERS = 3;
   private static final long WATCH_MILLIS = 150;
   private static final long DONE_SECONDS = 30;
 
-  /** A lease of a holder that is gone, a few that are held for too long, and attempts. */
+  /** Enough time for a dead holder's lease to expire, for a few slow holders, and for retries. */
   private static final long RECOVERY_SECONDS = 10;
 
-  /** A new primary is seen only after the old one was silent for a while. */
+  /**
+   * How long before an unplanned failover is detected the old primary may have been losing writes.
+   */
   private static final long BEFORE_CHANGE_NANOS = TimeUnit.SECONDS.toNanos(8);
 
   private static final long AFTERMATH_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -56,7 +58,7 @@ final class Soak implements AutoCloseable {
   private final @Nullable ServerClocks clocks;
   private final @Nullable Partitions partitions;
 
-  /** Faults that this machine can't have, and why. */
+  /** The faults that this machine cannot inject, each with the reason. */
   private final Map<Fault, String> impossible = new EnumMap<>(Fault.class);
 
   private final @Nullable Database database;
@@ -65,14 +67,12 @@ final class Soak implements AutoCloseable {
   private volatile boolean interrupted;
 
   /**
-   * What to do.
+   * The soak test's options.
    *
-   * @param minutes for all topologies together
-   * @param seed decides what is random
-   * @param topologies which servers
-   * @param stampede whether caches are read
-   * @param register whether registers are raised
-   * @param faults the only faults, by their options; empty for all
+   * @param minutes the total for all topologies
+   * @param stampede whether to run the cache workload
+   * @param register whether to run the register workload
+   * @param faults the names of the faults to inject; empty for all
    */
   record Settings(
       double minutes,
@@ -86,10 +86,10 @@ final class Soak implements AutoCloseable {
       return faults.isEmpty() || faults.contains(fault.option());
     }
 
-    /** Returns the command that does the same again. */
+    /** Returns the command line that repeats this run. */
     String command() {
       StringBuilder command = new StringBuilder("./paddock soak --minutes ");
-      // 3 and not 3.0, as people write it.
+      // Print 3 instead of 3.0.
       command.append(
           new BigDecimal(minutes)
               .round(MathContext.DECIMAL32)
@@ -117,7 +117,7 @@ final class Soak implements AutoCloseable {
     partitions = findPartitions();
     clocks = findClocks();
     if (settings.register()) {
-      // Another user's program needs to pass through.
+      // PostgreSQL may run as another user.
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
       progress.println("Starting a database.");
       database = Database.start(folder, progress);
@@ -148,7 +148,8 @@ final class Soak implements AutoCloseable {
   }
 
   /**
-   * Returns what runs a server so that it can suffer all faults; null for the test kit's choice.
+   * Returns a server executable that supports clock jumps and partitions where possible, or null
+   * for the default.
    */
   private @Nullable Path program() throws IOException {
     Path server = clocks == null ? null : clocks.program(RedisServerProcess.installed());
@@ -174,7 +175,7 @@ final class Soak implements AutoCloseable {
     }
   }
 
-  /** Ends it soon; what is said from now on does not count. */
+  /** Marks the run as interrupted, so that later violations are ignored. */
   void interrupt() {
     interrupted = true;
     History history = current;
@@ -183,7 +184,6 @@ final class Soak implements AutoCloseable {
     }
   }
 
-  /** Ends the workers without delay. */
   void destroyWorkers() {
     Crew running = crew;
     if (running != null) {
@@ -293,7 +293,7 @@ final class Soak implements AutoCloseable {
     return part(topology, stampede, history, nemesis, startNanos, sourceLoads);
   }
 
-  /** Whoever waits gets through, once nothing is harmed any more. */
+  /** Runs without faults for a while, and records which operations must succeed in that time. */
   private void recover(History history, Crew workers, boolean stampede)
       throws InterruptedException {
     long healthyNanos = System.nanoTime();
@@ -324,7 +324,7 @@ final class Soak implements AutoCloseable {
             System.nanoTime(),
             "responsive servers and workers",
             e.toString() + (e.getCause() == null ? "" : ": " + e.getCause())));
-    // Workers are closed in mid-call now, which is no fault of theirs.
+    // The workers will now be closed mid-call, so ignore the resulting errors.
     history.endAt(System.nanoTime());
   }
 
@@ -348,7 +348,7 @@ final class Soak implements AutoCloseable {
     return all;
   }
 
-  /** Notices when somebody else takes over, also where the nemesis meant no such thing. */
+  /** Records failovers, including unplanned ones, and periodically checks the reads. */
   private void watch(Field field, History history) {
     String before = null;
     long judged = System.nanoTime();
@@ -366,7 +366,7 @@ final class Soak implements AutoCloseable {
         if (before != null && !before.equals(now)) {
           history.count("takeovers", 1);
           long nanos = System.nanoTime();
-          // Meant by the nemesis, which has said so, or a surprise.
+          // An injected failover has already opened a data loss period. Backdate an unplanned one.
           History.Time time =
               history.forgetful(history.isForgetful(nanos) ? nanos : nanos - BEFORE_CHANGE_NANOS);
           try {
@@ -524,7 +524,7 @@ final class Soak implements AutoCloseable {
     try (Connection connection = database.connect()) {
       return Registers.read(connection, fenced, register);
     } catch (SQLException e) {
-      // Ctrl-C ends the database as well; the history alone decides then.
+      // Ctrl-C also stops the database. The check then relies on the recorded updates.
       progress.println("A register can't be read any more: " + e.getMessage());
       return RegisterCheck.UNKNOWN;
     }

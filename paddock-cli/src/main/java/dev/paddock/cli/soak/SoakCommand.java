@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock soak}. */
+/** Implements the {@code paddock soak} command. */
 @Command(
     name = "soak",
     description = {
@@ -99,9 +99,6 @@ public final class SoakCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print JSON instead of the table")
   private boolean json;
 
-  /** Makes the command. */
-  public SoakCommand() {}
-
   @Override
   public Integer call() {
     PrintStream progress = System.err;
@@ -161,7 +158,7 @@ public final class SoakCommand implements Callable<Integer> {
     }
   }
 
-  /** Ctrl-C: the main thread ends the processes and prints what it has. */
+  /** Handles Ctrl-C by letting the main thread stop the processes and print a partial report. */
   private static void endEarly(Soak soak, Thread main, CountDownLatch ended) {
     soak.interrupt();
     if (!interruptAndAwait(main, ended)) {
@@ -183,17 +180,12 @@ public final class SoakCommand implements Callable<Integer> {
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException e) {
-      // It is running, and waits for this thread.
+      // The hook is already running, and is waiting for this thread.
       return;
     }
   }
 
-  /**
-   * Checks the options.
-   *
-   * @return what to do
-   * @throws ParameterException if one is wrong
-   */
+  /** Validates the options and converts them to settings. */
   Soak.Settings settings() {
     for (String option : List.of("--minutes", "--topology", "--faults")) {
       if (isOutbox()

@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.soak;
 
-/** The soak can't go on. */
+/** Thrown when the soak test cannot continue. */
 final class SoakException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -22,7 +22,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** One worker of a soak. Ends when its input does, so none is left behind. */
+/** A soak test worker. It exits when its input ends, so it cannot outlive the coordinator. */
 @Command(name = "soak-worker", hidden = true)
 public final class SoakWorkerCommand implements Callable<Integer> {
   private static final long FLUSH_MILLIS = 200;
@@ -35,12 +35,9 @@ public final class SoakWorkerCommand implements Callable<Integer> {
   private final List<Thread> threads = new ArrayList<>();
   private @Nullable Stampede stampede;
 
-  /** Makes the command. */
-  public SoakWorkerCommand() {}
-
   @Override
   public Integer call() throws InterruptedException {
-    // Whatever else prints must not get between the lines.
+    // Keep other output out of the JSON stream.
     System.setOut(System.err);
     Instructions<Told> input =
         Instructions.hear(
@@ -124,7 +121,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
   private void stop() {
     stopping.set(true);
     long start = System.nanoTime();
-    // All but the heartbeat, which comes first and goes on.
+    // Skip the first thread, the heartbeat, which keeps running.
     for (Thread thread : threads.subList(1, threads.size())) {
       long left = END_NANOS_MAX - (System.nanoTime() - start);
       try {
@@ -147,7 +144,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
     try {
       each.close();
     } catch (Exception e) {
-      // The process is ending, and takes it along.
+      // The process is about to exit, which frees the resource anyway.
       return;
     }
   }

@@ -6,12 +6,7 @@ package dev.paddock.cli.soak;
 
 import java.util.List;
 
-/**
- * A stretch of time on the monotonic clock, both ends included.
- *
- * @param from its begin
- * @param to its end
- */
+/** A closed interval on the monotonic clock. */
 record Span(long from, long to) {
   boolean touches(long begin, long end) {
     return from <= end && begin <= to;

@@ -28,9 +28,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Callers that read, a source that changes, invalidations, and one value that is always there. */
+/**
+ * The cache workload. It reads keys, changes and invalidates them, and polls a canary value that
+ * must never go missing.
+ */
 final class Stampede {
-  /** A load that fails on purpose. */
+  /** A deliberate load failure. */
   private static final class SourceException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -62,7 +65,6 @@ final class Stampede {
     this.stopping = stopping;
   }
 
-  /** Hears what happens to keys. */
   void onEvent(CacheEvent event) {
     counts.add(event.getClass().getSimpleName());
     long now = System.nanoTime();
@@ -77,7 +79,7 @@ final class Stampede {
     if (event.cache().equals(ANCHOR)) {
       return;
     }
-    // The key as it is stored, behind the name of the cache.
+    // The event's key has the form "cache:key".
     int key = Integer.parseInt(event.key().substring(event.key().indexOf(':') + 1));
     if (event instanceof CacheEvent.LeaseGranted granted && granted.degraded()) {
       sayUnprotected(now, "degraded load");
@@ -122,13 +124,7 @@ final class Stampede {
     }
   }
 
-  /**
-   * Makes what this worker does, for a thread each.
-   *
-   * @param paddock where
-   * @param seeds gives each thread a seed
-   * @return endless until the worker is to stop
-   */
+  /** Returns the workload's tasks. Each needs its own thread, and runs until the worker stops. */
   List<Runnable> threads(Paddock paddock, SplittableRandom seeds) {
     List<Cache<Integer, Long>> caches =
         List.of(cache(paddock, "plain", false), cache(paddock, "stale", true));
@@ -215,7 +211,7 @@ final class Stampede {
     flush();
   }
 
-  /** Says which calls have ended and have not been said. */
+  /** Sends the buffered read results to the coordinator. */
   void flush() {
     List<long[]> full;
     rowsLock.lock();

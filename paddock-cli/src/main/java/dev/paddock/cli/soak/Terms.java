@@ -7,9 +7,9 @@ package dev.paddock.cli.soak;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** The sizes and times of the workloads, which the checks have to know. */
+/** The sizes and durations shared by the workloads and their checks. */
 final class Terms {
-  /** Keys of the cache; the odd ones serve stale values. */
+  /** The number of cache keys. Odd-numbered keys may be served stale. */
   static final int KEYS = 6;
 
   static final int CALLERS = 8;
@@ -25,17 +25,17 @@ final class Terms {
   static final int REGISTERS = 2;
   static final Duration LEASE = Duration.ofSeconds(2);
 
-  /** The longest lease of the servers that vote: how long one that forgot must not. */
+  /** The Redlock's maximum lease duration, for which a restarted server may not vote. */
   static final Duration LONGEST_LEASE = Duration.ofSeconds(3);
 
-  /** How long a call may take in a process that always runs. */
+  /** The longest that a call may take, excluding stalls of its process. */
   static final Duration CALL_MAX =
       MAX_WAIT
           .plusMillis(LOAD_MILLIS_MAX)
           .plus(COMMAND_TIMEOUT)
           .plus(/* scheduling */ Duration.ofMillis(500));
 
-  /** A gap between two heartbeats that is longer counts as a stall. */
+  /** The interval between heartbeats, which detect stalls. */
   static final Duration HEARTBEAT = Duration.ofMillis(20);
 
   private Terms() {}

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a worker is told: one line of JSON on its standard input. */
+/** An instruction from the coordinator to a worker, sent as a line of JSON on standard input. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "told")
 @JsonSubTypes({
   @JsonSubTypes.Type(Told.Hello.class),
@@ -21,15 +21,12 @@ import org.jspecify.annotations.Nullable;
 })
 sealed interface Told {
   /**
-   * The first line.
+   * Initializes the worker.
    *
-   * @param seed decides what the worker does
-   * @param topology how the servers are arranged
-   * @param uris where they are
-   * @param links port of a server, and port of this worker's link to it; empty for none
-   * @param sourceFile the source of truth; null for no stampede
-   * @param databaseUrl where the registers are; null for none
-   * @param pids processes to end when the coordinator is gone
+   * @param links maps each server's port to this worker's proxy port; empty without proxies
+   * @param sourceFile the file behind {@link Truth}, or null to skip the cache workload
+   * @param databaseUrl the registers' database, or null to skip the register workload
+   * @param pids the processes to kill if the coordinator dies
    */
   record Hello(
       long seed,
@@ -42,14 +39,12 @@ sealed interface Told {
       implements Told {}
 
   /**
-   * Servers were started again.
-   *
-   * @param pids processes to end when the coordinator is gone, in place of those before
+   * Replaces the list of processes to kill if the coordinator dies. Sent after a server restart.
    */
   record Outlive(List<Long> pids) implements Told {}
 
   /**
-   * Replaces all other lines in the outbox soak.
+   * Starts or reconfigures an {@link OutboxWriter}, which takes no other instructions.
    *
    * @param firstKey the start of the range of keys to write
    * @param stall whether each thread stops after its next commit
@@ -59,9 +54,8 @@ sealed interface Told {
       long seed, String redisUri, String databaseUrl, int firstKey, boolean stall, List<Long> pids)
       implements Told {}
 
-  /** Begin no more calls, and say {@link Said.Done} when the last one has ended. */
+  /** Stops the workloads. The worker sends {@link Said.Done} after its last call. */
   record Stop() implements Told {}
 
-  /** End. */
   record Bye() implements Told {}
 }

@@ -9,13 +9,10 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** How the servers of a soak are arranged. */
+/** The Redis topologies that the soak test runs on. */
 enum Topology {
-  /** A primary, two replicas, three Sentinels. */
   SINGLE("a primary, two replicas and three Sentinels"),
-  /** Five independent masters. */
   REDLOCK("five independent masters"),
-  /** Three masters with a replica each. */
   CLUSTER("a cluster of three masters with a replica each");
 
   private final String description;
@@ -32,17 +29,12 @@ enum Topology {
     return description;
   }
 
-  /** Five masters keep leases, and nothing else. */
+  /** Returns whether the topology can store cached values. A Redlock holds only leases. */
   boolean caches() {
     return this != REDLOCK;
   }
 
-  /**
-   * Finds what an option names.
-   *
-   * @param option the text
-   * @return one of them, all of them, or null
-   */
+  /** Parses {@code --topology}. Returns null for an unknown name. */
   static @Nullable List<Topology> of(String option) {
     if (option.equals("all")) {
       return List.of(values());

@@ -15,8 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The source of truth: a version for each key, in a file that all processes have mapped, so that
- * whoever reads after a change sees it. Thread-safe, in all processes.
+ * The source of truth: a version for each key, in a memory-mapped file. Changes are atomic and
+ * immediately visible to all processes.
  */
 final class Truth {
   private static final VarHandle LONGS =
@@ -39,32 +39,18 @@ final class Truth {
     }
   }
 
-  /**
-   * Reads the version, as a load does, and counts the load.
-   *
-   * @param key the key
-   * @return the version, at least 1
-   */
+  /** Counts a load and returns the key's current version, which starts at 1. */
   long load(int key) {
     long unused = (long) LONGS.getAndAdd(bytes, (Terms.KEYS + key) * Long.BYTES, 1L);
     return (long) LONGS.getVolatile(bytes, key * Long.BYTES) + 1;
   }
 
-  /**
-   * Changes the value.
-   *
-   * @param key the key
-   * @return the version after the change
-   */
+  /** Increments the key's version and returns the new one. */
   long change(int key) {
     return (long) LONGS.getAndAdd(bytes, key * Long.BYTES, 1L) + 2;
   }
 
-  /**
-   * Counts.
-   *
-   * @return how many loads have begun in all processes
-   */
+  /** Returns the number of loads started by all processes. */
   long loads() {
     long sum = 0;
     for (int key = 0; key < Terms.KEYS; key++) {

@@ -7,15 +7,11 @@ package dev.paddock.cli.soak;
 import java.util.List;
 
 /**
- * A promise that was not kept.
+ * A broken guarantee.
  *
- * @param check which check found it
- * @param what what happened
- * @param at when, on the monotonic clock
- * @param expected what was promised
- * @param actual what was seen
- * @param recent what happened around it to the key or register that it concerns; empty if it
- *     concerns none
+ * @param check the name of the check that found it
+ * @param at when it happened, on the monotonic clock
+ * @param recent the surrounding events of the affected key or register, if any
  */
 record Violation(
     String check, String what, long at, String expected, String actual, List<String> recent) {

@@ -7,20 +7,11 @@ package dev.paddock.cli.soak;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Judges how long calls took, less the time in which their process hardly ran. */
+/** Checks that calls finish in time, excluding periods in which their process was stalled. */
 final class WaitCheck {
   private WaitCheck() {}
 
-  /**
-   * Judges one call.
-   *
-   * @param worker whose
-   * @param key of what
-   * @param begun when it began
-   * @param ended when it ended
-   * @param stalls when the worker did not run
-   * @return what is wrong, or null
-   */
+  /** Returns a violation if the call took too long, or else null. */
   static @Nullable Violation judge(
       String worker, int key, long begun, long ended, List<Span> stalls) {
     if (ended - begun <= Terms.CALL_MAX.toNanos()) {

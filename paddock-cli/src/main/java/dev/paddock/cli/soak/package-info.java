@@ -1,11 +1,10 @@
 /**
- * {@code paddock soak}: workers in processes of their own, real servers, and a nemesis that does
- * harm to both. {@link dev.paddock.cli.soak.SoakCommand} is the command; {@code Soak} runs a
- * topology; {@code Field} and its kinds are the servers, {@code Crew} the workers, {@code Nemesis}
- * the faults; {@code Stampede} and {@code Registers} are what workers do; {@code History} is what
- * they said, {@code Recent} an excerpt of it, and {@code LoadCheck}, {@code FreshnessCheck}, {@code
- * WaitCheck}, {@code AnchorCheck}, {@code RegisterCheck} and {@code RecoveryCheck} judge it without
- * looking at anything else.
+ * Implements {@code paddock soak}, which checks Paddock's guarantees on real servers under random
+ * faults.
+ *
+ * <p>{@code Soak} starts a {@code Field} and a {@code Crew}, and {@code Nemesis} disrupts both. The
+ * workers run {@code Stampede} and {@code Registers}. {@code History} records their messages and
+ * passes them to the checks, such as {@code LoadCheck} and {@code FreshnessCheck}.
  */
 @NullMarked
 package dev.paddock.cli.soak;

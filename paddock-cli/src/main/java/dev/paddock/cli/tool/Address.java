@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Where Redis is. Holds passwords, and shows none. */
+/** The address of a Redis deployment. It may contain passwords, but never prints them. */
 public final class Address {
   private final List<String> uris;
   private final boolean redlock;
@@ -29,13 +29,9 @@ public final class Address {
   }
 
   /**
-   * Reads a URI.
+   * Parses a URI. The user and password apply only if the URI lacks them.
    *
-   * @param uri one that Paddock takes
-   * @param user for a URI that has none; null for the default user
-   * @param password for a URI that has none; null if there is none
-   * @return the address
-   * @throws IllegalArgumentException if it is malformed; the message does not repeat it
+   * @throws IllegalArgumentException if the URI is malformed; the message does not include it
    */
   public static Address of(String uri, @Nullable String user, @Nullable String password) {
     String whole = RedisUriText.withCredentials(uri, user, password);
@@ -43,13 +39,7 @@ public final class Address {
   }
 
   /**
-   * Reads the URIs of the servers of a Redlock.
-   *
-   * @param uris one for each server, or one of the kind {@code redlock://host,host}
-   * @param user as for {@link #of}
-   * @param password as for {@link #of}
-   * @return the address
-   * @throws IllegalArgumentException if one is malformed; the message does not repeat it
+   * Like {@link #of}, for a Redlock. Takes one URI per server, or a single {@code redlock://} URI.
    */
   public static Address redlock(
       List<String> uris, @Nullable String user, @Nullable String password) {
@@ -63,29 +53,22 @@ public final class Address {
     return address;
   }
 
-  /**
-   * Tells whether these are the servers of a Redlock.
-   *
-   * @return true for independent servers of which a majority decides
-   */
   public boolean isRedlock() {
     return redlock;
   }
 
   /**
-   * Lists what the URIs name.
-   *
-   * @return a server, Sentinels, seed nodes of a cluster, or servers of a Redlock
+   * Returns the parsed URIs: one for a server or Sentinel group, or one per cluster seed or Redlock
+   * server.
    */
   public List<RedisURI> named() {
     return named;
   }
 
   /**
-   * Connects for values.
+   * Returns the store factory for caches.
    *
-   * @return as {@link LettuceRedis#connect(String)}
-   * @throws IllegalArgumentException if these are servers of a Redlock
+   * @throws IllegalArgumentException if this is a Redlock address
    */
   public StoreFactory caches() {
     if (redlock) {
@@ -96,17 +79,15 @@ public final class Address {
   }
 
   /**
-   * Connects for looking at leases.
+   * Returns a store factory for inspecting leases.
    *
-   * @param longestLease the longest lease of a Redlock
-   * @return a factory
-   * @throws IllegalArgumentException if the servers of a Redlock are too few, or too many
+   * @throws IllegalArgumentException if a Redlock has too few or too many servers
    */
   public LeaseStoreFactory leases(Duration longestLease) {
     return redlock ? group(longestLease).toInspect() : locks(longestLease);
   }
 
-  /** Connects as an application does, to acquire leases. */
+  /** Returns a store factory for acquiring leases, as an application would. */
   public LeaseStoreFactory locks(Duration longestLease) {
     return redlock ? group(longestLease) : LettuceRedis.leases(uris.get(0));
   }
@@ -118,11 +99,7 @@ public final class Address {
     return all.longestLease(longestLease);
   }
 
-  /**
-   * Names the servers.
-   *
-   * @return hosts and ports; no credentials
-   */
+  /** Returns the hosts and ports, without credentials. */
   public String shown() {
     return named.stream().map(LettuceServers::address).collect(Collectors.joining(","));
   }

@@ -15,12 +15,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options that say where Redis is. Secrets come from the environment, or are asked for. */
+/** The options for connecting to Redis. The password can come from the environment or a prompt. */
 public final class AddressOptions {
-  /** The variable with a URI for who gives none. */
+  /** The environment variable that supplies the URI when {@code --redis} is absent. */
   public static final String URI_VARIABLE = "PADDOCK_REDIS_URI";
 
-  /** The variable with the password for URIs that hold none. */
+  /** The environment variable that supplies the password when the URI has none. */
   public static final String PASSWORD_VARIABLE = "PADDOCK_REDIS_PASSWORD";
 
   private static final Duration TIMEOUT_MIN = Duration.ofMillis(10);
@@ -70,24 +70,12 @@ public final class AddressOptions {
 
   private Map<String, String> environment = System.getenv();
 
-  /** Takes secrets from the environment of the process. */
-  public AddressOptions() {}
-
-  /**
-   * Sets another environment.
-   *
-   * @param variables in place of those of the process
-   */
+  /** Replaces the environment variables, for tests. */
   public void environment(Map<String, String> variables) {
     environment = Map.copyOf(variables);
   }
 
-  /**
-   * Returns how long connecting, and each command, may take.
-   *
-   * @return a length of time within reason
-   * @throws ParameterException if it is not
-   */
+  /** Validates and returns the timeout for connecting and for each command. */
   public Duration timeout() {
     if (timeout.compareTo(TIMEOUT_MIN) < 0 || timeout.compareTo(TIMEOUT_MAX) > 0) {
       throw refused("--timeout: must be from 10ms to 5m");
@@ -103,10 +91,9 @@ public final class AddressOptions {
   }
 
   /**
-   * Reads the options.
+   * Returns the Redis address.
    *
-   * @return where Redis is
-   * @throws ParameterException if they are wrong; the message shows no secret
+   * @throws ParameterException if the options are invalid; the message contains no password
    */
   public Address address() {
     if (redis != null && !redlock.isEmpty()) {
@@ -126,12 +113,7 @@ public final class AddressOptions {
     }
   }
 
-  /**
-   * Adds to a message about a user or a password where tools take them from.
-   *
-   * @param message what a URI lacks, or what a server said when it was connected to
-   * @return the same, with advice if it is about that
-   */
+  /** Appends {@link #passwordAdvice} to an error message, if it applies. */
   public static String advised(@Nullable String message) {
     String text = String.valueOf(message);
     String advice = passwordAdvice(text);
@@ -139,10 +121,7 @@ public final class AddressOptions {
   }
 
   /**
-   * Says where tools take user and password from.
-   *
-   * @param message why a server can't be used
-   * @return what to do; empty if the message is about something else
+   * Explains how to pass credentials, or returns an empty string if the error is not about them.
    */
   public static String passwordAdvice(String message) {
     return message.contains("the user or the password")
@@ -153,12 +132,9 @@ public final class AddressOptions {
   }
 
   /**
-   * Reads another URI, for the same user and password.
+   * Parses the URI of another option, using the same user and password.
    *
-   * @param option the option that holds it, for the message
-   * @param uri the URI
-   * @return where that is
-   * @throws ParameterException if it is malformed; the message shows no part of it
+   * @throws ParameterException if the URI is malformed; the message does not include it
    */
   public Address other(String option, String uri) {
     try {
@@ -170,7 +146,7 @@ public final class AddressOptions {
 
   private @Nullable String asked;
 
-  @SuppressWarnings("SystemConsoleNull") // Java 22 and later: readPassword tells by null.
+  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
   private @Nullable String password() {
     if (!askPassword) {
       return environment.get(PASSWORD_VARIABLE);

@@ -20,7 +20,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code paddock completion}. */
+/** Implements the {@code paddock completion} command. */
 @Command(
     name = "completion",
     description = {"Prints a shell completion script.", ""},
@@ -77,7 +77,6 @@ public final class CompletionCommand implements Callable<Integer> {
     return all;
   }
 
-  /** What can be completed for. */
   static final class Shells implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -91,15 +90,12 @@ public final class CompletionCommand implements Callable<Integer> {
       description = "bash or zsh")
   private String shell = "";
 
-  /** Makes the command. */
-  public CompletionCommand() {}
-
   @Override
   public Integer call() {
     if (spec == null) {
       throw new IllegalStateException("no command line");
     }
-    // The script for bash loads what zsh needs to understand it.
+    // The bash script also works in zsh, where it loads bashcompinit.
     if (!shell.equals("bash") && !shell.equals("zsh")) {
       throw new ParameterException(
           spec.commandLine(), "SHELL: must be bash or zsh, is \"" + shell + "\"");

@@ -4,24 +4,24 @@
  */
 package dev.paddock.cli.tool;
 
-/** How the commands for operators end, for scripts. */
+/** The exit codes of the doctor, lease and cache commands. They follow Nagios and sysexits.h. */
 public final class ExitCodes {
-  /** All is well; what was asked for was done, or is there. */
+  /** The operation succeeded, or the value or lease exists. */
   public static final int OK = 0;
 
-  /** Warnings; what was asked for was not done, or is not there. */
+  /** The doctor has warnings, the operation was not performed, or nothing was found. */
   public static final int NO = 1;
 
-  /** Faults; what is there should not be so. */
+  /** The command found a serious problem, such as two holders of one lease. */
   public static final int FAULT = 2;
 
-  /** Redis could not be asked. */
+  /** Redis, or the majority of a Redlock, is unreachable. */
   public static final int UNREACHABLE = 3;
 
-  /** An argument is wrong: EX_USAGE of sysexits.h. */
+  /** An argument is invalid (EX_USAGE). */
   public static final int USAGE = 64;
 
-  /** The tool itself has failed, and says nothing about Redis: EX_SOFTWARE of sysexits.h. */
+  /** The command failed with an internal error (EX_SOFTWARE). */
   public static final int CRASHED = 70;
 
   private ExitCodes() {}

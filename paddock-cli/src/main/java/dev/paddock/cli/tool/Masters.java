@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Connections to the single servers that take commands, beside those of the stores: the server, the
- * primary of Sentinels, the masters of a cluster, the servers of a Redlock. One thread at a time.
+ * Direct connections to the writable servers of a deployment, opened on first use. They are
+ * separate from the connections of Paddock's stores. Not thread-safe.
  */
 public final class Masters implements AutoCloseable {
   private final Address address;
@@ -27,24 +27,12 @@ public final class Masters implements AutoCloseable {
   private final Map<String, StatefulRedisConnection<byte[], byte[]>> connections =
       new LinkedHashMap<>();
 
-  /**
-   * Connects to nothing yet.
-   *
-   * @param address where they are
-   * @param timeout how long connecting, and each command, may take
-   */
   public Masters(Address address, Duration timeout) {
     this.address = address;
     this.servers = LettuceServers.create(timeout);
   }
 
-  /**
-   * Connects to one server, unless it is connected.
-   *
-   * @param uri which one
-   * @return the connection
-   * @throws StoreException if that fails
-   */
+  /** Returns the connection to a server, opening it if necessary. */
   public StatefulRedisConnection<byte[], byte[]> connect(RedisURI uri) {
     String name = LettuceServers.address(uri);
     StatefulRedisConnection<byte[], byte[]> known = connections.get(name);
@@ -57,11 +45,7 @@ public final class Masters implements AutoCloseable {
     return made;
   }
 
-  /**
-   * Ends the connection to a server that does not answer, so that the next use makes a new one.
-   *
-   * @param uri which one
-   */
+  /** Closes the connection to an unresponsive server, so that the next use reconnects. */
   public void forget(RedisURI uri) {
     StatefulRedisConnection<byte[], byte[]> broken =
         connections.remove(LettuceServers.address(uri));
@@ -70,7 +54,7 @@ public final class Masters implements AutoCloseable {
     }
   }
 
-  /** The first of the named servers that can be reached. */
+  /** Connects to the first reachable server in the address. */
   private StatefulRedisConnection<byte[], byte[]> entry() {
     StoreException failed = null;
     for (RedisURI uri : address.named()) {
@@ -83,13 +67,7 @@ public final class Masters implements AutoCloseable {
     throw failed == null ? new StoreException("no server is named", null, false) : failed;
   }
 
-  /**
-   * Connects to the server that has a key.
-   *
-   * @param key the key
-   * @return the connection
-   * @throws StoreException if that fails
-   */
+  /** Returns the connection to the master that owns the key. */
   public StatefulRedisConnection<byte[], byte[]> of(byte[] key) {
     StatefulRedisConnection<byte[], byte[]> entry = entry();
     if (!isCluster(entry)) {
@@ -104,12 +82,7 @@ public final class Masters implements AutoCloseable {
     throw new StoreException("no node of the cluster serves the slot of the key", null, false);
   }
 
-  /**
-   * Connects to all that have keys.
-   *
-   * @return the connections
-   * @throws StoreException if that fails with one of them
-   */
+  /** Returns a connection to every master. Throws if any is unreachable. */
   public List<StatefulRedisConnection<byte[], byte[]>> all() {
     if (address.isRedlock()) {
       return address.named().stream().map(this::connect).toList();
@@ -127,11 +100,7 @@ public final class Masters implements AutoCloseable {
     return all;
   }
 
-  /**
-   * Says so if the one server that was named is a replica.
-   *
-   * @param screen takes the warning
-   */
+  /** Prints a warning if the address points to a replica. */
   public void warnOfReplica(Screen screen) {
     if (!address.isRedlock() && isReplica()) {
       screen.complain(address + " is a replica and may be out of date; connect to the primary");
@@ -143,7 +112,7 @@ public final class Masters implements AutoCloseable {
       StatefulRedisConnection<byte[], byte[]> entry = entry();
       return entry.sync().info("replication").contains("role:slave") && !isCluster(entry);
     } catch (StoreException | RedisException e) {
-      // The command itself may do without INFO, and else says what is wrong.
+      // The command may work without INFO. If not, it reports the error itself.
       return false;
     }
   }

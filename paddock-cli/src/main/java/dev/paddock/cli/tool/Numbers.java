@@ -18,7 +18,7 @@ public final class Numbers {
       "[+-]?(?:\\d+(?:_\\d{3})*(?:\\.\\d*)?|\\.\\d+)(?:[eE][+-]?\\d+)?";
   private static final Pattern DECIMAL = Pattern.compile(NUMBER);
 
-  /** A lowercase m is no multiplier: it could mean milli, million or minutes. */
+  /** Matches a rate. The suffix "m" is rejected because it could mean milli, million or minutes. */
   private static final Pattern RATE =
       Pattern.compile(
           "("

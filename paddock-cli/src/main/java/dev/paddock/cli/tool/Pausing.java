@@ -9,27 +9,18 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Waits between looks, until the time is up. Ctrl-C ends the JVM, with all connections. */
+/** Paces a polling loop until an optional deadline. */
 public final class Pausing {
   private final long endNanos;
   private final boolean bounded;
 
-  /**
-   * Begins now.
-   *
-   * @param length for how long; null for ever
-   */
+  /** Starts the timer. A null length means no deadline. */
   public Pausing(@Nullable Duration length) {
     this.bounded = length != null;
     this.endNanos = System.nanoTime() + (length == null ? 0 : length.toNanos());
   }
 
-  /**
-   * Waits.
-   *
-   * @param pause how long
-   * @return false if the time is up, or the thread was interrupted; its flag is set then
-   */
+  /** Sleeps, then returns false if the deadline has passed or the thread was interrupted. */
   public boolean pause(Duration pause) {
     long nanos = pause.toNanos();
     if (bounded) {
@@ -40,7 +31,7 @@ public final class Pausing {
       nanos = Math.min(nanos, left);
     }
     try {
-      // Nobody counts it down: a bounded sleep.
+      // The latch is never released, so this is a sleep.
       boolean unused = new CountDownLatch(1).await(nanos, TimeUnit.NANOSECONDS);
       return !bounded || endNanos - System.nanoTime() > 0;
     } catch (InterruptedException e) {

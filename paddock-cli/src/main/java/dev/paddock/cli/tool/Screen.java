@@ -11,9 +11,9 @@ import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 
 /**
- * What a command writes on: results on standard output, all else on standard error. Colours, and
- * progress that overwrites itself, are for terminals alone; NO_COLOR in the environment switches
- * colours off, CLICOLOR_FORCE=1 on. One thread at a time.
+ * Writes a command's results to standard output, and everything else to standard error. Colors and
+ * progress appear only on a terminal. NO_COLOR turns colors off, and CLICOLOR_FORCE=1 turns them
+ * on. Not thread-safe.
  */
 public final class Screen {
   private static final int PROGRESS_WIDTH = 78;
@@ -24,14 +24,6 @@ public final class Screen {
   private final boolean colours;
   private boolean progressing;
 
-  /**
-   * Makes one.
-   *
-   * @param out takes results
-   * @param err takes progress and errors
-   * @param terminal whether people watch
-   * @param colours whether results may be coloured
-   */
   public Screen(PrintWriter out, PrintWriter err, boolean terminal, boolean colours) {
     this.out = out;
     this.err = err;
@@ -39,12 +31,6 @@ public final class Screen {
     this.colours = colours;
   }
 
-  /**
-   * Takes the writers of a command.
-   *
-   * @param command the command
-   * @return coloured if this is a terminal and the environment does not say otherwise
-   */
   public static Screen of(CommandLine command) {
     boolean terminal = isTerminal();
     boolean forced = "1".equals(System.getenv("CLICOLOR_FORCE"));
@@ -52,8 +38,8 @@ public final class Screen {
         command.getOut(), command.getErr(), terminal, (terminal || forced) && Ansi.AUTO.enabled());
   }
 
-  /** From Java 22 on there may be a console that is no terminal. */
-  @SuppressWarnings("SystemConsoleNull") // It is null where there is no terminal before that.
+  /** Detects a terminal. Since Java 22, a console can exist without one. */
+  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
   private static boolean isTerminal() {
     Console console = System.console();
     if (console == null) {
@@ -68,33 +54,19 @@ public final class Screen {
     }
   }
 
-  /**
-   * Prints a line of the result.
-   *
-   * @param line the line
-   */
   public void println(String line) {
     endProgress();
     out.println(line);
     out.flush();
   }
 
-  /**
-   * Prints a line of trouble.
-   *
-   * @param line the line
-   */
   public void complain(String line) {
     endProgress();
     err.println(line);
     err.flush();
   }
 
-  /**
-   * Shows how far it is, at a terminal.
-   *
-   * @param text one line, which the next one overwrites
-   */
+  /** Shows a progress line, which the next output overwrites. Does nothing without a terminal. */
   public void progress(String text) {
     if (terminal) {
       String cut = text.length() > PROGRESS_WIDTH ? text.substring(0, PROGRESS_WIDTH) : text;
@@ -104,7 +76,7 @@ public final class Screen {
     }
   }
 
-  /** Removes what {@link #progress} has shown. */
+  /** Erases the progress line. */
   public void endProgress() {
     if (progressing) {
       err.print("\r" + " ".repeat(PROGRESS_WIDTH) + "\r");
@@ -113,24 +85,13 @@ public final class Screen {
     }
   }
 
-  /**
-   * Colours a text.
-   *
-   * @param style words of picocli, such as {@code fg(green)} or {@code bold}
-   * @param text the text
-   * @return the text itself where there are no colours
-   */
+  /** Applies a picocli style such as {@code fg(green)} or {@code bold}, if colors are enabled. */
   public String styled(String style, String text) {
     return colours ? Ansi.ON.string("@|" + style + " " + text + "|@") : text;
   }
 
-  /**
-   * Asks for a yes.
-   *
-   * @param question the question
-   * @return null if nobody can answer, for this is no terminal
-   */
-  @SuppressWarnings("SystemConsoleNull") // It may have gone since.
+  /** Asks a yes-or-no question. Returns null if there is no terminal. */
+  @SuppressWarnings("SystemConsoleNull") // Null without a terminal before Java 22.
   public @Nullable Boolean confirm(String question) {
     Console console = terminal ? System.console() : null;
     if (console == null) {

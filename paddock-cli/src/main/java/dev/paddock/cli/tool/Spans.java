@@ -23,9 +23,6 @@ public final class Spans implements ITypeConverter<Duration> {
   private static final long HOUR = 60 * MINUTE;
   private static final long DAY = 24 * HOUR;
 
-  /** Makes a converter. */
-  public Spans() {}
-
   @Override
   public Duration convert(String text) {
     Duration duration = parse(text);
@@ -86,12 +83,7 @@ public final class Spans implements ITypeConverter<Duration> {
     };
   }
 
-  /**
-   * Writes a length of time in its two greatest units.
-   *
-   * @param duration the length, its sign is left out
-   * @return such as {@code 850 ms}, {@code 12.3 s}, {@code 5 min 20 s}, {@code 2 d 3 h}
-   */
+  /** Formats the absolute value of a duration, such as {@code 850 ms} or {@code 5 min 20 s}. */
   public static String text(Duration duration) {
     long millis = Math.abs(duration.toMillis());
     if (millis < SECOND) {
@@ -111,12 +103,7 @@ public final class Spans implements ITypeConverter<Duration> {
     return millis / big + " " + bigName + (rest == 0 ? "" : " " + rest + " " + smallName);
   }
 
-  /**
-   * Writes a short time.
-   *
-   * @param nanos nanoseconds
-   * @return in milliseconds with two places
-   */
+  /** Formats nanoseconds as milliseconds with two decimals. */
   public static String nanos(long nanos) {
     return String.format(Locale.ROOT, "%.2f ms", nanos / 1e6);
   }
