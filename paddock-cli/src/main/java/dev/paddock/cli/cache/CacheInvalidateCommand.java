@@ -42,8 +42,8 @@ import picocli.CommandLine.Parameters;
       "  ./paddock cache invalidate posts --all --yes         # the same",
       "  ./paddock cache invalidate posts --all --delete      # any cache",
       "",
-      "Exit code: 0 on success; 1 if you declined, nothing is stored, or the scan was incomplete;",
-      "3 if Redis is unreachable or timed out (the outcome is then unknown);",
+      "Exit code: 0 on success; 1 if you declined, nothing is stored, the values are Spring's, or the",
+      "scan was incomplete; 3 if Redis is unreachable or timed out (the outcome is then unknown);",
       "64 for invalid arguments."
     },
     mixinStandardHelpOptions = true,
@@ -51,7 +51,7 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class CacheInvalidateCommand implements Callable<Integer> {
-  /** The number of keys to scan by default when the scan only serves to improve a message. */
+  /** The default number of keys to scan to find out what kind of cache this is. */
   private static final long LOOK = 200_000;
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
@@ -135,6 +135,8 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     BARRIER_RAISED,
     /** No value of Paddock's matched the request. */
     NOTHING_STORED,
+    /** The values belong to Spring's RedisCacheManager, so nothing was changed. */
+    SPRING_CACHE,
     /** The scan stopped at {@code --scan-keys} before it had seen every key. */
     PARTLY,
     DECLINED
@@ -212,19 +214,28 @@ final class CacheInvalidateCommand implements Callable<Integer> {
             screen,
             before.key()
                 + " holds no value that Paddock can read, and may belong to another"
-                + " application. Delete it?")) {
+                + " application or to Spring's cache (use "
+                + KeySpace.evictionRoute(cache)
+                + " for that). Delete it?")) {
       return told(screen, Outcome.DECLINED, null, "not invalidated");
+    }
+    boolean missing = before.state() == ValueView.State.MISSING;
+    FillLease lease = before.lease();
+    KeySpace.Found found =
+        missing && (lease == null || lease.owner() == null)
+            ? values.keys(options.prefix(), cache).look(one, LOOK, screen)
+            : null;
+    if (found != null && found.hasOnlySpringValues()) {
+      return reportSpringCache(screen, found);
     }
     if (stale) {
       target.expire(one);
     } else {
       target.invalidate(one);
     }
-    boolean missing = before.state() == ValueView.State.MISSING;
-    FillLease lease = before.lease();
-    if (missing && (lease == null || lease.owner() == null)) {
-      KeySpace.Found found = values.keys(options.prefix(), cache).look(LOOK, screen);
+    if (found != null) {
       String doubt = !found.some() && found.complete() ? ", and " + found.doubt(cache) : "";
+      warnOfSpringValues(screen, found);
       return told(
           screen, Outcome.NOTHING_STORED, null, before.key() + ": nothing was stored" + doubt);
     }
@@ -234,6 +245,17 @@ final class CacheInvalidateCommand implements Callable<Integer> {
             + "; it was "
             + (missing ? "being loaded" : before.summary());
     return told(screen, stale ? Outcome.MADE_STALE : Outcome.INVALIDATED, null, text);
+  }
+
+  private int reportSpringCache(Screen screen, KeySpace.Found found) {
+    return told(
+        screen, Outcome.SPRING_CACHE, null, "Nothing was changed: " + found.springAdvice(cache));
+  }
+
+  private void warnOfSpringValues(Screen screen, KeySpace.Found found) {
+    if (found.springKey() != null) {
+      screen.complain(found.springAdvice(cache));
+    }
   }
 
   private boolean agreed(Screen screen, String question) {
@@ -251,10 +273,15 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       throws InterruptedException {
     String name = options.prefix() + cache;
     KeySpace keys = values.keys(options.prefix(), cache);
-    if (delete) {
-      return deleted(name, keys, screen);
+    KeySpace.Found found = keys.look(null, scanKeys == null ? LOOK : scanKeys, screen);
+    // A partial scan cannot rule out that one of Paddock's own caches has the same name.
+    if (found.hasOnlySpringValues() && found.complete()) {
+      return reportSpringCache(screen, found);
     }
-    KeySpace.Found found = keys.look(scanKeys == null ? LOOK : scanKeys, screen);
+    warnOfSpringValues(screen, found);
+    if (delete) {
+      return deleted(name, keys, found, screen);
+    }
     if (all && !agreed(screen, question(name, found))) {
       return told(screen, Outcome.DECLINED, null, "not invalidated");
     }
@@ -293,7 +320,8 @@ final class CacheInvalidateCommand implements Callable<Integer> {
         : "Set an invalidation timestamp for all values of " + name + "? " + unsure(found);
   }
 
-  private int deleted(String name, KeySpace keys, Screen screen) throws InterruptedException {
+  private int deleted(String name, KeySpace keys, KeySpace.Found found, Screen screen)
+      throws InterruptedException {
     long limit = scanKeys == null ? Long.MAX_VALUE : scanKeys;
     KeySpace.Survey survey = keys.survey(limit, screen);
     if (!keysWithColons && !survey.withColons().isEmpty()) {
@@ -331,7 +359,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
     }
     boolean nothing = deleted.values() + deleted.loads() == 0;
     if (nothing && deleted.complete()) {
-      text.append(": ").append(keys.look(LOOK, screen).doubt(cache));
+      text.append(": ").append(found.doubt(cache));
     }
     return told(
         screen,
@@ -349,7 +377,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
             : text);
     return switch (outcome) {
       case INVALIDATED, MADE_STALE, BARRIER_RAISED -> ExitCodes.OK;
-      case NOTHING_STORED, PARTLY, DECLINED -> ExitCodes.NO;
+      case NOTHING_STORED, SPRING_CACHE, PARTLY, DECLINED -> ExitCodes.NO;
     };
   }
 }

@@ -36,8 +36,6 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     sortOptions = false)
 final class CacheShowCommand implements Callable<Integer> {
-  /** The number of keys to scan when looking for the reason why a value is missing. */
-  private static final long LOOK = 50_000;
 
   @Parameters(index = "0", paramLabel = "CACHE", description = "the name of the cache")
   private String cache = "";
@@ -60,11 +58,14 @@ final class CacheShowCommand implements Callable<Integer> {
             screen.println(Json.write(view.report()));
           } else {
             view.print(screen);
-            if (view.state() == ValueView.State.MISSING && view.lease() == null) {
-              KeySpace.Found found = values.keys(options.prefix(), cache).look(LOOK, screen);
-              if (!found.some() && found.complete()) {
-                screen.println("  " + found.doubt(cache));
-              }
+          }
+          if (view.state() == ValueView.State.MISSING && view.lease() == null) {
+            KeySpace.Found found =
+                values.keys(options.prefix(), cache).look(key, KeySpace.QUICK_SCAN_KEYS, screen);
+            if (found.springKey() != null) {
+              screen.complain(found.springAdvice(cache));
+            } else if (!json && !found.some() && found.complete()) {
+              screen.println("  " + found.doubt(cache));
             }
           }
           return view.exitCode();

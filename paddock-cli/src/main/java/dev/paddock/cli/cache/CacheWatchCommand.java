@@ -101,6 +101,11 @@ final class CacheWatchCommand implements Callable<Integer> {
   }
 
   private int watch(Values values, Screen screen) throws InterruptedException {
+    KeySpace.Found found =
+        values.keys(options.prefix(), cache).look(key, KeySpace.QUICK_SCAN_KEYS, screen);
+    if (found.springKey() != null) {
+      screen.complain(found.springAdvice(cache));
+    }
     byte[] space = Values.space(options.prefix(), cache);
     StoreKey watched = key == null ? null : Values.key(space, key);
     BlockingQueue<Line> told = new LinkedBlockingQueue<>(MESSAGES_MAX);

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds and deletes the values of one cache by running SCAN on each master. */
 final class KeySpace {
+  /** The number of keys that read-only commands scan to explain why they find no value. */
+  static final long QUICK_SCAN_KEYS = 50_000;
+
   private static final int BATCH = 1_000;
 
   /** Stop looking for a tagged value after this many untagged ones. */
@@ -67,6 +70,10 @@ final class KeySpace {
     this.pattern = "*" + literal(new String(name, UTF_8)) + "*";
   }
 
+  static String evictionRoute(String cache) {
+    return "DELETE /actuator/paddock/" + cache + "?key=KEY";
+  }
+
   private static String literal(String text) {
     return text.replaceAll("([\\\\*?\\[\\]])", "\\\\$1");
   }
@@ -78,6 +85,7 @@ final class KeySpace {
    * @param tagged whether a value has tags, which proves that the cache uses tagLag
    * @param complete whether the scan finished or saw enough values
    * @param elsewhere another prefix under which this cache name was found, or null
+   * @param springKey a key that Spring's RedisCacheManager wrote for this cache name, or null
    * @param failure the error that stopped the scan, or null
    */
   record Found(
@@ -85,7 +93,20 @@ final class KeySpace {
       boolean tagged,
       boolean complete,
       @Nullable String elsewhere,
+      @Nullable String springKey,
       @Nullable String failure) {
+    boolean hasOnlySpringValues() {
+      return springKey != null && !some;
+    }
+
+    String springAdvice(String cache) {
+      return springKey
+          + " belongs to Spring's Redis cache, which this tool cannot read or change. Evict a key with "
+          + evictionRoute(cache)
+          + ", or all keys with DELETE /actuator/caches/"
+          + cache;
+    }
+
     /** Suggests why no values were found. */
     String doubt(String cache) {
       return elsewhere == null
@@ -101,18 +122,36 @@ final class KeySpace {
   /**
    * Samples about {@code limit} keys on each master. Returns Redis errors in the result, because a
    * failed scan must not prevent an invalidation.
+   *
+   * @param key a cache key to look up directly in Spring's format, in case the scan misses it
    */
-  Found look(long limit, Screen screen) throws InterruptedException {
+  Found look(@Nullable String key, long limit, Screen screen) throws InterruptedException {
+    String springKey = null;
     try {
-      return looked(limit, screen);
+      springKey = key == null ? null : findSpringKey(key);
+      return looked(springKey, limit, screen);
     } catch (PaddockException | RedisException e) {
-      return new Found(false, false, false, null, String.valueOf(e.getMessage()));
+      return new Found(false, false, false, null, springKey, String.valueOf(e.getMessage()));
     } finally {
       screen.endProgress();
     }
   }
 
-  private Found looked(long limit, Screen screen) throws InterruptedException {
+  private @Nullable String findSpringKey(String key) throws InterruptedException {
+    StoreKey candidate = Values.key(space, ":" + key);
+    StatefulRedisConnection<byte[], byte[]> master = masters.of(candidate.bytes());
+    return exists(master, candidate) && heads(master, List.of(candidate.bytes())).get(0) == null
+        ? candidate.toString()
+        : null;
+  }
+
+  /** Spring puts two colons between the cache name and the key, where Paddock puts one. */
+  private boolean hasSpringFormat(byte[] key, String keyPrefix) {
+    return new String(key, UTF_8).startsWith(keyPrefix + new String(name, UTF_8) + ":");
+  }
+
+  private Found looked(@Nullable String springKey, long limit, Screen screen)
+      throws InterruptedException {
     long seen = 0;
     int others = 0;
     String elsewhere = null;
@@ -128,23 +167,30 @@ final class KeySpace {
             String other = prefixOf(key);
             if (other != null) {
               others++;
-              elsewhere = heads(master, List.of(key)).get(0) == null ? null : other;
+              boolean cached =
+                  hasSpringFormat(key, other) || heads(master, List.of(key)).get(0) != null;
+              elsewhere = cached ? other : null;
             }
           }
         }
-        for (ValueHead head : heads(master, own)) {
+        List<@Nullable ValueHead> heads = heads(master, own);
+        for (int i = 0; i < own.size(); i++) {
+          ValueHead head = heads.get(i);
+          if (head == null && springKey == null && hasSpringFormat(own.get(i), prefix)) {
+            springKey = StoreKey.of(own.get(i)).toString();
+          }
           if (head != null && head.tagged()) {
-            return new Found(true, true, true, null, null);
+            return new Found(true, true, true, null, springKey, null);
           }
           seen += head == null ? 0 : 1;
         }
         if (seen >= SAMPLE) {
-          return new Found(true, false, true, null, null);
+          return new Found(true, false, true, null, springKey, null);
         }
       }
       complete &= scan.complete();
     }
-    return new Found(seen > 0, false, complete, elsewhere, null);
+    return new Found(seen > 0, false, complete, elsewhere, springKey, null);
   }
 
   private @Nullable String prefixOf(byte[] key) {
