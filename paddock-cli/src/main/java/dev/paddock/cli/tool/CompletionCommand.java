@@ -4,6 +4,8 @@
  */
 package dev.paddock.cli.tool;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.paddock.cli.ProgramVersion;
 import java.util.Iterator;
 import java.util.List;
@@ -39,7 +41,10 @@ import picocli.CommandLine.Spec;
 public final class CompletionCommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
 
-  /** The commands of the script that are in other jars: options without a value, with one. */
+  /**
+   * The options that the launcher script handles outside this jar, by command. True means that the
+   * option takes a value. A test compares this table with their sources.
+   */
   static final Map<String, Map<String, Boolean>> ELSEWHERE =
       Map.of(
           "benchmark",
@@ -48,7 +53,7 @@ public final class CompletionCommand implements Callable<Integer> {
               List.of("--only", "--redis", "--plot", "--samples", "--publish")),
           "example",
           options(
-              List.of("--help", "--compare"),
+              List.of("--help", "--compare", "--rollout", "--incident", "--publish"),
               List.of("--port", "--instances", "--votes", "--rate", "--seconds", "--pictures")),
           "explore",
           options(List.of("--help"), List.of("--minutes")),
@@ -65,10 +70,12 @@ public final class CompletionCommand implements Callable<Integer> {
                   "--threads",
                   "--home",
                   "--mutation")),
+          "soak",
+          options(List.of("--quorum"), List.of()),
           "install",
           options(List.of("--help"), List.of()),
           "test",
-          options(List.of("--help", "--full"), List.of("--module")));
+          options(List.of("--help", "--lint", "--ci", "--full", "--no-lint"), List.of("--module")));
 
   private static Map<String, Boolean> options(List<String> flags, List<String> valued) {
     Map<String, Boolean> all = new TreeMap<>();
@@ -103,14 +110,16 @@ public final class CompletionCommand implements Callable<Integer> {
     CommandLine root = spec.root().commandLine();
     ELSEWHERE.forEach(
         (name, options) -> {
-          CommandSpec command = CommandSpec.create().name(name);
+          if (!root.getSubcommands().containsKey(name)) {
+            root.addSubcommand(name, CommandSpec.create());
+          }
+          CommandSpec command = requireNonNull(root.getSubcommands().get(name)).getCommandSpec();
           options.forEach(
               (option, valued) ->
                   command.addOption(
                       OptionSpec.builder(option)
                           .type(valued ? String.class : boolean.class)
                           .build()));
-          root.addSubcommand(name, command);
         });
     spec.commandLine().getOut().print(AutoComplete.bash("paddock", root));
     spec.commandLine().getOut().flush();

@@ -7,6 +7,7 @@ package dev.paddock.cli.tool;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.paddock.cli.PaddockCommand;
 import dev.paddock.cli.cache.CacheCommand;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lease.LeaseCommand;
@@ -233,6 +234,31 @@ final class ToolOptionsTest {
       options.put(matcher.group(1), !matcher.group(2).isEmpty());
     }
     assertThat(CompletionCommand.ELSEWHERE.get(command)).isEqualTo(options);
+  }
+
+  /** These commands have no help file, so their options are read from the code that parses them. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "test; build/test.sh; (--[a-z-]+)(?=\\)| \\|)",
+        "explore; build/explore.sh; (--[a-z-]+)(?=\\)| \\|)",
+        "soak; paddock; = (--[a-z-]+) ]",
+        "example; examples/trending-posts/src/test/java/dev/paddock/examples/trending/fleet/Example.java; names = .(--[a-z-]+)"
+      })
+  void completion_ofALauncherCommand_hasAllItsOptions(String command, String source, String option)
+      throws IOException {
+    List<String> parsed =
+        Pattern.compile(option)
+            .matcher(Files.readString(Path.of("..", source)))
+            .results()
+            .map(match -> match.group(1))
+            .toList();
+    String script = Ran.run(new PaddockCommand(), "completion", "bash").out();
+    int start = script.indexOf("function _picocli_paddock_" + command + "()");
+    String function = script.substring(start, script.indexOf("\n}", start));
+
+    assertThat(parsed).isNotEmpty().isSubsetOf(function.split("[^a-z-]+", -1));
   }
 
   @Test
