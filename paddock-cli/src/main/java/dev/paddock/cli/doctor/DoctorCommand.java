@@ -71,7 +71,7 @@ public final class DoctorCommand implements Callable<Integer> {
       description =
           "what the application uses: ${COMPLETION-CANDIDATES} (default: cache,"
               + " near-cache, tags, leases, and with --print-acl also spring, outbox,"
-              + " load-limit; the topology is detected)")
+              + " load-limit). The topology is detected; naming only a topology keeps the defaults")
   private List<String> uses = new ArrayList<>();
 
   @Option(
@@ -295,14 +295,16 @@ public final class DoctorCommand implements Callable<Integer> {
   }
 
   private Acl acl(boolean redlock) {
-    // A check must not fault a user for what it may never need, but a printed ACL has to work.
-    List<String> features =
-        printAcl && uses.isEmpty() && !redlock
-            ? List.of("near-cache", "load-limit", "outbox", "leases")
-            : uses;
+    // A check should not fault rules that may never be needed, but a printed ACL must cover them.
+    List<Feature> defaults =
+        printAcl
+            ? List.of(Feature.NEAR_CACHE, Feature.LOAD_LIMIT, Feature.OUTBOX, Feature.LEASES)
+            : List.of(Feature.NEAR_CACHE, Feature.TAGS, Feature.LEASES);
     try {
       return new Acl(
-          Feature.parse(features, redlock), prefixes.isEmpty() ? List.of("") : prefixes, true);
+          Feature.parse(uses, defaults, redlock),
+          prefixes.isEmpty() ? List.of("") : prefixes,
+          true);
     } catch (IllegalArgumentException e) {
       throw refused("--for: " + e.getMessage());
     }

@@ -5,7 +5,6 @@
 package dev.paddock.cli.doctor;
 
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
@@ -32,8 +31,9 @@ enum Feature {
   REDLOCK("~pdk:{redlock}:* &pdk:{redlock}:* +hget +hmget +hgetall +hset +hincrby +hdel"),
   SENTINEL("+role"),
   CLUSTER(
-      "+asking +client|setname +cluster|nodes +cluster|myid +cluster|slots +spublish"
-          + " +ssubscribe +sunsubscribe"),
+      // Spring Boot's health check sends CLUSTER INFO, and reading from replicas needs READONLY.
+      "+asking +readonly +dbsize +client|setname +cluster|info +cluster|nodes +cluster|myid"
+          + " +cluster|slots +spublish +ssubscribe +sunsubscribe"),
   DATABASE("+select"),
   CLIENT_NAME("+client|setname"),
   TOOLS(
@@ -46,6 +46,10 @@ enum Feature {
       "~pdk:probe:{*} +eval +evalsha +time +info +ping +del +pttl +pexpire +publish +subscribe"
           + " +unsubscribe";
 
+  /** These add to the default features instead of replacing them. */
+  private static final Set<Feature> ADDITIONS =
+      Set.of(SENTINEL, CLUSTER, DATABASE, CLIENT_NAME, TOOLS);
+
   final String rules;
 
   Feature(String rules) {
@@ -57,10 +61,13 @@ enum Feature {
   }
 
   /** Parses the values of {@code --for}, adding the defaults and what each feature builds on. */
-  static Set<Feature> parse(List<String> names, boolean redlock) {
+  static Set<Feature> parse(List<String> names, List<Feature> defaults, boolean redlock) {
     Set<Feature> chosen = redlock ? EnumSet.of(REDLOCK) : EnumSet.noneOf(Feature.class);
     for (String name : names) {
       chosen.addAll(named(name.strip().toLowerCase(Locale.ROOT)));
+    }
+    if (ADDITIONS.containsAll(chosen)) {
+      chosen.addAll(defaults);
     }
     if (chosen.contains(OUTBOX)) {
       chosen.add(SPRING);
@@ -71,9 +78,7 @@ enum Feature {
     if (chosen.contains(TAGS) || chosen.contains(NEAR_CACHE) || chosen.contains(LOAD_LIMIT)) {
       chosen.add(CACHE);
     }
-    if (Collections.disjoint(chosen, List.of(CACHE, LEASES, FENCES, REDLOCK))) {
-      chosen.addAll(List.of(CACHE, NEAR_CACHE, TAGS, LEASES));
-    }
+
     if (redlock) {
       if (chosen.contains(CACHE)) {
         throw new IllegalArgumentException("a Redlock keeps leases and no values");

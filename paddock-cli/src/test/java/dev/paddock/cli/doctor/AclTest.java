@@ -12,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class AclTest {
   @Test
@@ -39,6 +41,18 @@ final class AclTest {
     assertThat(ran.out().strip().split(" ", -1))
         .contains(Acl.rule(Feature.SPRING.rules + " " + Feature.OUTBOX.rules, "a:").split(" ", -1))
         .contains("~a:*", "~pdk:lease:{*}", "~pdk:limit:{*}", "+eval");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CLUSTER", "SENTINEL", "DATABASE", "CLIENT_NAME", "TOOLS"})
+  void printAcl_forATopologyOrTools_addsToTheDefaults(Feature feature) {
+    String defaults = Ran.run(new DoctorCommand(), "--print-acl", "--prefix=a:").out().strip();
+    Ran ran =
+        Ran.run(new DoctorCommand(), "--print-acl", "--prefix=a:", "--for=" + feature.option());
+
+    assertThat(ran.out().strip().split(" ", -1))
+        .contains(defaults.split(" ", -1))
+        .contains(Acl.rule(feature.rules, "a:").split(" ", -1));
   }
 
   @Test

@@ -193,6 +193,27 @@ final class SpringAclIT {
       useBothManagers(
           cluster.nodes(),
           "spring.data.redis.cluster.nodes=127.0.0.1:" + cluster.nodes().get(0).port());
+      checkHealthWithReplicaReads(cluster.nodes());
+    }
+  }
+
+  private static void checkHealthWithReplicaReads(List<RedisServerProcess> nodes) {
+    int port = nodes.get(0).port();
+    try (Instance app =
+            new Instance(
+                port,
+                Instance.ADOPTED,
+                "spring.cache.redis.key-prefix=shop:",
+                "spring.data.redis.cluster.nodes=127.0.0.1:" + port,
+                "spring.data.redis.lettuce.read-from=replica-preferred",
+                "spring.data.redis.username=app",
+                "spring.data.redis.password=pw");
+        var connection = app.context.getBean(RedisConnectionFactory.class).getClusterConnection()) {
+      assertThat(app.library.find("replica", () -> "loaded")).isEqualTo("loaded");
+      // The call that Boot's Redis health indicator makes. Its class differs between Boot versions.
+      assertThat(connection.clusterGetClusterInfo().getState()).isEqualTo("ok");
+    } finally {
+      nodes.forEach(SpringAclIT::assertNothingRefused);
     }
   }
 
