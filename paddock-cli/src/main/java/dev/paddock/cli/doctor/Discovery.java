@@ -53,7 +53,7 @@ final class Discovery {
 
   /** A server's role, which determines the severity and the advice if it is unreachable. */
   private enum Part {
-    PRIMARY("until it is reachable, each process loads independently and no lease is granted"),
+    PRIMARY("check the address and that Redis is running"),
     REPLICA(
         "nothing fails meanwhile. Managed services often hide replicas; otherwise"
             + " check that it is running"),
@@ -116,7 +116,7 @@ final class Discovery {
     }
     if (entry == null) {
       if (named.size() > 1) {
-        judge.fault("connection", "", "no node of the cluster is usable", Part.PRIMARY.advice);
+        judge.fault("connection", "", "no node of the cluster is usable", advice(Part.PRIMARY));
       }
       return;
     }
@@ -125,6 +125,10 @@ final class Discovery {
     } else {
       findReplicas(entry, first);
     }
+  }
+
+  private String advice(Part part) {
+    return part == Part.PRIMARY ? part.advice + judge.outageEffects() : part.advice;
   }
 
   private void findReplicas(Open primary, RedisURI like) {
@@ -358,7 +362,7 @@ final class Discovery {
     } catch (PaddockException e) {
       String why = String.valueOf(e.getMessage());
       String password = AddressOptions.passwordAdvice(why);
-      judge.add(part.unreachable(address, why, password.isEmpty() ? part.advice : password));
+      judge.add(part.unreachable(address, why, password.isEmpty() ? advice(part) : password));
       return null;
     } catch (RedisException e) {
       judge.add(

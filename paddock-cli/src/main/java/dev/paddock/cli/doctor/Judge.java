@@ -74,6 +74,22 @@ final class Judge {
     findings.add(finding);
   }
 
+  /** Describes how the chosen features behave without a primary, to append to advice. */
+  String outageEffects() {
+    String onCaches =
+        ". Meanwhile, calls to adopted Spring caches fail unless your CacheErrorHandler lets them"
+            + " continue, and each process loads independently for Paddock's own caches";
+    return (caches ? onCaches : "") + (leases && !redlock ? ". No lock can be acquired" : "");
+  }
+
+  /** Extends advice about locks, which are checked by default even on a server that only caches. */
+  private String lockAdvice(String advice) {
+    return caches
+        ? advice
+            + ". Only locks are at risk: if this Redis holds none, pass --for spring or --for cache"
+        : advice;
+  }
+
   /** Warns about servers older than Redis 6. */
   void version(NodeFacts node) {
     String version = node.text("redis_version");
@@ -101,7 +117,7 @@ final class Judge {
           "role",
           node.address(),
           "it is still loading its data",
-          "wait for it to finish; until then each process loads independently");
+          "wait for it to finish" + outageEffects());
     }
     if (node.text("role").isEmpty()) {
       warn(
@@ -171,8 +187,9 @@ final class Judge {
             "replica",
             primary.address(),
             "a partitioned primary keeps granting leases (min-replicas-to-write 0)",
-            "set min-replicas-to-write 1 and min-replicas-max-lag, or check fencing tokens"
-                + " at the resource");
+            lockAdvice(
+                "set min-replicas-to-write 1 and min-replicas-max-lag, or check fencing tokens"
+                    + " at the resource"));
       }
     }
   }
@@ -254,7 +271,7 @@ final class Judge {
           address,
           (snapshots ? "snapshots only" : save == null ? "no append-only file" : "none")
               + ": a restart loses leases, and a second holder appears",
-          "set appendonly yes, or check fencing tokens at the resource");
+          lockAdvice("set appendonly yes, or check fencing tokens at the resource"));
     } else if (save == null) {
       warn(
           "persistence",
@@ -296,8 +313,7 @@ final class Judge {
               + (policy.startsWith("allkeys") ? " and fencing counters" : ""),
           redlock
               ? "set maxmemory-policy noeviction: Redlock refuses such a server"
-              : "set maxmemory-policy noeviction, or keep leases on a separate Redis and check"
-                  + " this one with --for cache");
+              : lockAdvice("set maxmemory-policy noeviction, or keep locks on a separate Redis"));
     }
     long used = node.number("used_memory", 0);
     if (max == 0) {
@@ -320,7 +336,7 @@ final class Judge {
           "memory",
           address,
           share + ": nearly full",
-          "raise maxmemory: a full Redis grants no lease, and misses are loaded and not stored");
+          "raise maxmemory: a full Redis rejects writes, so it stores no values and grants no leases");
     } else if (!(leases && evicts)) {
       ok("memory", address, share);
     }

@@ -137,6 +137,17 @@ final class DoctorTrialIT {
   }
 
   @Test
+  void unreachableServer_forSpring_saysThatAdoptedCachesFail() {
+    try (RedisServerProcess server = RedisServerProcess.start()) {
+      server.kill();
+      Ran ran = doctor(server.uri(), "--for=spring", "--json");
+
+      assertThat(ran.out()).contains("adopted Spring caches fail", "CacheErrorHandler");
+      assertThat(ran.exitCode()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void fullServer_failsTheFillAndTheLease() {
     try (RedisServerProcess full = RedisServerProcess.start("--maxmemory", "1")) {
       assertThat(doctor(full.uri()).out()).contains("FAULT    fill", "FAULT    lease");

@@ -252,6 +252,32 @@ final class JudgeTest {
   }
 
   @Test
+  void outageAdvice_describesOnlyTheFeaturesInUse() {
+    Consumer<Judge> loading = judge -> judge.role(info("role", "master", "loading", "1"), false);
+
+    assertThat(all(true, false, false, loading).get(0).advice())
+        .contains("adopted", "CacheErrorHandler")
+        .doesNotContain("lock");
+    assertThat(all(false, true, false, loading).get(0).advice())
+        .contains("lock")
+        .doesNotContain("cache");
+  }
+
+  @Test
+  void lruCache_isReportedAsARiskToLocksOnly() {
+    NodeFacts server =
+        info("maxmemory", "1000", "maxmemory_policy", "allkeys-lru", "aof_enabled", "0");
+    List<Finding> findings =
+        List.of(only(judge -> judge.memory(server)), only(judge -> judge.persistence(server)));
+
+    assertThat(findings).extracting(Finding::level).containsExactly(Level.FAULT, Level.WARNING);
+    assertThat(findings)
+        .allSatisfy(
+            finding ->
+                assertThat(finding.advice()).contains("Only locks are at risk", "--for spring"));
+  }
+
+  @Test
   void manyScripts_areAWarning() {
     NodeFacts node =
         new NodeFacts(
