@@ -23,24 +23,10 @@ local floor = math.floor
 local TOKEN_DIGITS = 19
 local ZEROS = '0000000000000000000'
 
--- Digits to a number; nil for anything else, false included.
-local function number(text)
-  if text and #text <= 16 and find(text, '^[0-9]+$') then
-    return text + 0
-  end
-  return nil
-end
-
 -- A whole number that is not negative to so many digits, 16 at most.
 local function decimal(n, width)
   local low = n % 100000000
   return sub(format('%08d%08d', (n - low) / 100000000, low), 17 - width)
-end
-
--- As commands want it: no leading zeros.
-local function plain(n)
-  local text = decimal(n, 16)
-  return sub(text, find(text, '[1-9]') or 16)
 end
 
 -- Digits to a token of fixed width; nil for anything else.
@@ -51,36 +37,11 @@ local function token(text)
   return nil
 end
 
--- Whether something has been written: an error is passed on with a mark that says so.
-local wrote = false
-
 local function failed(reply)
   return type(reply) == 'table' and reply.err
 end
 
-local function raise(reply)
-  if wrote then
-    error('PARTIAL ' .. reply.err, 0)
-  end
-  error('UNDONE ' .. reply.err, 0)
-end
-
-local function read(...)
-  local reply = redis.pcall(...)
-  if failed(reply) then
-    raise(reply)
-  end
-  return reply
-end
-
-local function write(...)
-  local reply = redis.pcall(...)
-  if failed(reply) then
-    raise(reply)
-  end
-  wrote = true
-  return reply
-end
+-- commands.lua
 
 local clock = read('TIME')
 local now = clock[1] * 1000 + floor(clock[2] / 1000)

@@ -19,23 +19,7 @@ local HEADER = '^PDK1 ([0-9]+) ([VN])[C%-][T%-]%- ([0-9]+) ([0-9]+) ([0-9]+) ([0
 local RECORD = '^([0-9a-f%-]+) ([0-9a-f]+) ([0-9]+) ([0-9]+) ([0-9]+) ([0-9]+) ([01]) '
   .. '([0-9a-f%-]+)'
 
--- Digits to a number; nil for anything else, false included.
-local function number(text)
-  if text and #text <= 16 and find(text, '^[0-9]+$') then
-    return text + 0
-  end
-  return nil
-end
-
--- As commands want it: no leading zeros.
-local function plain(n)
-  local text = decimal(n, 16)
-  return sub(text, find(text, '[1-9]') or 16)
-end
-
--- Whether something has been written. Servers word their refusals in many ways, so an error is
--- passed on with a mark that tells the client whether anything has happened.
-local wrote = false
+-- commands.lua
 
 local function out_of_memory(reply)
   return find(reply.err, 'OOM ', 1, true)
@@ -43,30 +27,6 @@ end
 
 local function wrong_type(reply)
   return find(reply.err, 'WRONGTYPE', 1, true)
-end
-
-local function raise(reply)
-  if wrote then
-    error('PARTIAL ' .. reply.err, 0)
-  end
-  error('UNDONE ' .. reply.err, 0)
-end
-
-local function read(...)
-  local reply = redis.pcall(...)
-  if failed(reply) then
-    raise(reply)
-  end
-  return reply
-end
-
-local function write(...)
-  local reply = redis.pcall(...)
-  if failed(reply) then
-    raise(reply)
-  end
-  wrote = true
-  return reply
 end
 
 -- The TTL of a record that exists if it shall be at least so long: never a shorter one than it has.

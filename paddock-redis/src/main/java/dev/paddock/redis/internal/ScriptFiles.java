@@ -26,11 +26,14 @@ public final class ScriptFiles {
   /** The Lua literal for each name, such as {@code NOTE.first}. */
   private static final Map<String, String> POSITIONS = positions();
 
+  /** The functions that cache and lock scripts share. They replace the line that names the file. */
+  private static final String COMMANDS = resource("commands.lua");
+
   private ScriptFiles() {}
 
   /** Returns the text of a file, such as {@code fill.lua}, as the server gets it. */
   public static String read(String file) {
-    return withPositions(resource(file));
+    return withPositions(resource(file).replace("-- commands.lua\n", COMMANDS));
   }
 
   /** Leaves unknown names as they are, so that the scripts' lint reports them as globals. */
