@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.redis.internal.OpenFailures;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.spi.StoreOptions;
 import io.lettuce.core.ClientOptions;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -108,6 +110,7 @@ public final class LettuceServers implements AutoCloseable {
     StatefulRedisConnection<byte[], byte[]> connection =
         await(
             target,
+            failures(target)::explain,
             () -> client.connectAsync(ByteArrayCodec.INSTANCE, target).toCompletableFuture());
     connection.setTimeout(timeout);
     return connection;
@@ -124,12 +127,18 @@ public final class LettuceServers implements AutoCloseable {
   public StatefulRedisSentinelConnection<byte[], byte[]> connectSentinel(RedisURI uri) {
     RedisURI target = RedisUris.copy(uri, timeout);
     StatefulRedisSentinelConnection<byte[], byte[]> connection =
-        await(target, () -> client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target));
+        await(
+            target,
+            failures(target)::explainSentinel,
+            () -> client.connectSentinelAsync(ByteArrayCodec.INSTANCE, target));
     connection.setTimeout(timeout);
     return connection;
   }
 
-  private <C> C await(RedisURI target, Supplier<CompletableFuture<C>> connect) {
+  private <C> C await(
+      RedisURI target,
+      Function<Exception, RuntimeException> explain,
+      Supplier<CompletableFuture<C>> connect) {
     try {
       return Connecting.withRetry(() -> connect.get().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
@@ -137,15 +146,15 @@ public final class LettuceServers implements AutoCloseable {
       throw new PaddockInterruptedException(
           "interrupted while connecting to " + RedisUris.address(target), e);
     } catch (ExecutionException e) {
-      throw explained(target, e.getCause() instanceof Exception cause ? cause : e);
+      throw explain.apply(e.getCause() instanceof Exception cause ? cause : e);
     } catch (Exception e) {
-      throw explained(target, e);
+      throw explain.apply(e);
     }
   }
 
-  private RuntimeException explained(RedisURI target, Exception failed) {
-    return RedisUris.failures(target, RedisUris.secrets(target), new StoreOptions(timeout, timeout))
-        .explain(failed);
+  private OpenFailures failures(RedisURI target) {
+    return RedisUris.failures(
+        target, RedisUris.secrets(target), new StoreOptions(timeout, timeout));
   }
 
   @Override

@@ -116,7 +116,7 @@ final class LettuceSentinelIT {
   void sentinelsWithWrongPassword_areSaid() {
     assertThat(refusal(LettuceRedis.connect(uri(PASSWORD + "x"))))
         .hasMessageContaining("mymaster of the Sentinels " + group.addresses())
-        .hasMessageContaining("no Sentinel was reachable")
+        .hasMessageContaining("authentication with a Sentinel failed")
         .hasMessageContaining("WRONGPASS");
   }
 
@@ -137,7 +137,7 @@ final class LettuceSentinelIT {
                 LettuceRedis.connect(
                     "redis-sentinel://u:" + PASSWORD + "@" + group.addresses() + "#mymaster")))
         .hasMessageContaining("WRONGPASS")
-        .hasMessageNotContaining("no Sentinel");
+        .hasMessageNotContainingAny("no Sentinel", "with a Sentinel");
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.nio.channels.UnresolvedAddressException;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /** Says why a store could not be opened: which server, what happened, what to do. */
 public final class OpenFailures {
@@ -71,9 +72,17 @@ public final class OpenFailures {
     return new StoreException("can't open " + server + ": " + NO_PRIMARY, null, false);
   }
 
-  /** Uses the words by which {@link #explain} also recognizes Lettuce's own lookup. */
-  static RuntimeException noSentinel(Throwable last) {
-    return new IllegalStateException("no Redis Sentinel answered", last);
+  /**
+   * Reports that all Sentinels failed. An error reply is the most useful cause, if there is one.
+   */
+  RuntimeException noSentinel(List<Throwable> failures) {
+    Throwable cause =
+        failures.stream()
+            .filter(each -> errorReply(Causes.of(each)) != null)
+            .findFirst()
+            .orElse(failures.get(failures.size() - 1));
+    // reason() looks for "Redis Sentinel", which Lettuce's own messages contain too.
+    return new IllegalStateException("no Redis Sentinel answered", cause);
   }
 
   public RuntimeException explain(Exception failed) {
@@ -90,6 +99,13 @@ public final class OpenFailures {
         "can't open " + server + ": " + reason(chain), secrets.causeOrNull(failed), false);
   }
 
+  /** Works like {@link #explain}, for a direct connection to one Sentinel. */
+  public RuntimeException explainSentinel(Exception failed) {
+    String reply = errorReply(Causes.of(failed));
+    boolean denied = reply != null && ConnectionPolicy.isUnauthenticated(reply);
+    return explain(denied ? noSentinel(List.of(failed)) : failed);
+  }
+
   private String reason(List<Throwable> chain) {
     for (Throwable each : chain) {
       if (String.valueOf(each.getMessage()).contains("cluster support disabled")) {
@@ -101,8 +117,28 @@ public final class OpenFailures {
       return NO_PRIMARY;
     }
     return chain.stream().anyMatch(each -> says(each, "Redis Sentinel"))
-        ? "no Sentinel was reachable; last error: " + serverReason(chain)
+        ? sentinelReason(chain)
         : serverReason(chain);
+  }
+
+  private String sentinelReason(List<Throwable> chain) {
+    String reply = errorReply(chain);
+    if (reply == null || !ConnectionPolicy.isUnauthenticated(reply)) {
+      return "no Sentinel was reachable; last error: " + serverReason(chain);
+    }
+    return "authentication with a Sentinel failed (it said: "
+        + secrets.shown(reply)
+        + "): the password in a URI is only for the primary. Applications set the Sentinels' own with"
+        + " spring.data.redis.sentinel.password, LettuceRedis.connect(RedisURI) or"
+        + " JedisRedis.connectSentinels";
+  }
+
+  private @Nullable String errorReply(List<Throwable> chain) {
+    return chain.stream()
+        .filter(each -> client.isReply(each) || each instanceof RedisReplyException)
+        .findFirst()
+        .map(each -> String.valueOf(each.getMessage()))
+        .orElse(null);
   }
 
   private static boolean says(Throwable thrown, String words) {
@@ -110,13 +146,9 @@ public final class OpenFailures {
   }
 
   private String serverReason(List<Throwable> chain) {
-    Throwable refused =
-        chain.stream()
-            .filter(each -> client.isReply(each) || each instanceof RedisReplyException)
-            .findFirst()
-            .orElse(null);
-    if (refused != null) {
-      return refusal(String.valueOf(refused.getMessage()));
+    String reply = errorReply(chain);
+    if (reply != null) {
+      return refusal(reply);
     }
     SSLException tls = Causes.first(chain, SSLException.class);
     if (tls != null) {

@@ -123,13 +123,14 @@ public final class SentinelWatch {
       return;
     }
     current = named();
-    Throwable failure = pollers.get(pollers.size() - 1).failure;
+    List<Throwable> errors =
+        pollers.stream().map(each -> each.failure).filter(Objects::nonNull).toList();
     if (current != null) {
       first.complete(current);
-    } else if (failure == null || pollers.stream().anyMatch(each -> each.failure == null)) {
+    } else if (errors.size() < pollers.size()) {
       first.completeExceptionally(failures.noPrimary());
     } else {
-      first.completeExceptionally(OpenFailures.noSentinel(failure));
+      first.completeExceptionally(failures.noSentinel(errors));
     }
   }
 

@@ -219,7 +219,16 @@ final class SentinelWatchTest {
     all.forEach(each -> each.failure = new RedisReplyException("NOAUTH Authentication required"));
 
     assertThat(failures.explain((Exception) catchThrowable(watch.start()::join)))
-        .hasMessageContainingAll("no Sentinel was reachable", "it wants a password");
+        .hasMessageContainingAll("authentication with a Sentinel failed", "NOAUTH");
+  }
+
+  @Test
+  void opening_whenOneSentinelWantsAPasswordAndTheOthersAreDown_namesThePassword() {
+    all.forEach(each -> each.failure = new IOException("refused"));
+    one.failure = new RedisReplyException("NOAUTH Authentication required");
+
+    assertThat(failures.explain((Exception) catchThrowable(watch.start()::join)))
+        .hasMessageContainingAll("authentication with a Sentinel failed", "NOAUTH");
   }
 
   @Test
