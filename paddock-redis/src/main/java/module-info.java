@@ -1,4 +1,4 @@
-/** What every Redis client shares: the scripts, the stored form, and the store over a transport. */
+/** The Lua scripts, stored formats and stores that all Redis clients share. */
 @org.jspecify.annotations.NullMarked
 module dev.paddock.redis {
   requires transitive dev.paddock.core;

@@ -91,7 +91,6 @@ public final class JacksonCodec<V> implements Codec<V> {
   /**
    * Creates a codec for a non-generic class, using the strict default mapper.
    *
-   * @param <V> the type of the values
    * @return a codec with schema version 0
    * @throws IllegalArgumentException if the class is generic or {@code Object}, or Jackson cannot
    *     deserialize it
@@ -104,7 +103,6 @@ public final class JacksonCodec<V> implements Codec<V> {
    * Creates a codec for a generic type, such as {@code List<Post>}, using the strict default
    * mapper.
    *
-   * @param <V> the type of the values
    * @return a codec with schema version 0
    * @throws IllegalArgumentException if the type is {@code Object}, or Jackson cannot deserialize
    *     it
@@ -117,7 +115,6 @@ public final class JacksonCodec<V> implements Codec<V> {
    * Creates a codec for a non-generic class, using your own mapper. The mapper's settings apply,
    * except that trailing tokens are always rejected.
    *
-   * @param <V> the type of the values
    * @param mapper the mapper, without default typing
    * @return a codec with schema version 0
    * @throws IllegalArgumentException if the mapper has default typing, the class is generic or
@@ -139,7 +136,6 @@ public final class JacksonCodec<V> implements Codec<V> {
    * Creates a codec for a generic type, using your own mapper. The mapper's settings apply, except
    * that trailing tokens are always rejected.
    *
-   * @param <V> the type of the values
    * @param mapper the mapper, without default typing
    * @return a codec with schema version 0
    * @throws IllegalArgumentException if the mapper has default typing, the type is {@code Object},
@@ -179,7 +175,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     }
   }
 
-  /** A type that can be written but never read would miss for ever, and only metrics would tell. */
+  /** Rejects a type that Jackson can write but not read, because every read would silently miss. */
   private static void refuseUnreadable(ObjectReader reader, JavaType type) {
     try {
       reader.readValue("null");
@@ -192,7 +188,7 @@ public final class JacksonCodec<V> implements Codec<V> {
           "Jackson can't read values of type " + type.toCanonical() + ": " + e.getOriginalMessage(),
           e);
     } catch (RuntimeException e) {
-      // The probe is no value of the type; all that matters is that Jackson knows what would be.
+      // The probe need not be a valid value. It only shows that Jackson has a deserializer.
       return;
     }
   }
@@ -308,7 +304,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     return new CodecException(message.toString(), Redacted.of(e, MAX_CAUSES));
   }
 
-  /** Keys of maps are data, so only names that the class itself declares are shown. */
+  /** Appends the path of the failed property. Map keys are user data, so they are hidden. */
   private static void appendPath(StringBuilder message, JacksonException e) {
     int shown = 0;
     for (JacksonException.Reference step : e.getPath()) {
@@ -345,7 +341,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     return false;
   }
 
-  /** Stands for a cause: its class and its stack trace, without its message. */
+  /** A copy of an exception that keeps its class name and stack trace, but not its message. */
   private static final class Redacted extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -36,9 +36,8 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.type.LogicalType;
 
 /**
- * The mapper of codecs that are given none. A cache reads only what a cache wrote, so whatever does
- * not fit is a sign of corruption or of another version: better a miss than a value that is half
- * made of defaults.
+ * The default mapper. JSON that does not fit the type is corrupt or comes from another version, so
+ * it causes a miss instead of an object that is partly filled with defaults.
  */
 final class StrictMapper {
   static final JsonMapper INSTANCE = create();
@@ -47,14 +46,14 @@ final class StrictMapper {
 
   private static JsonMapper create() {
     return JsonMapper.builder()
-        // Else a final collection with a getter is written, and comes back empty.
+        // Without this, a final collection with a getter is written but comes back empty.
         .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
         .annotationIntrospector(new MissingIsRefused())
-        // While a deployment rolls, the newer version writes properties that the older one reads.
+        // In a rolling deployment, the old version must ignore the new version's properties.
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .addModule(new SimpleModule("paddock").setDeserializerModifier(new MissingPrimitives()))
-        // No text where a number should be, no 1.5 read as 1, no 7 read as the eighth constant.
+        // Never read text as a number, 1.5 as 1, or a number as an enum constant.
         .disable(MapperFeature.ALLOW_COERCION_OF_SCALARS)
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
         .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
@@ -66,16 +65,16 @@ final class StrictMapper {
                     .setCoercion(CoercionInputShape.Boolean, CoercionAction.Fail))
         // An object without properties would be stored as {} and come back empty.
         .enable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
-        // What was +02:00 or Europe/Paris comes back as such, not as UTC.
+        // Keep offsets and zones, such as Europe/Paris, instead of converting them to UTC.
         .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
         .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
         .build();
   }
 
   /**
-   * Makes the parameters of records and other constructors required, except where the type says
-   * that there may be nothing, and where annotations say that the property is left out when it is
-   * written: a value must never be written in a form that is refused when it is read.
+   * Makes record components and constructor parameters required. Optionals are exempt, and so are
+   * properties that an annotation may omit from the JSON, since everything written must be
+   * readable.
    */
   private static final class MissingIsRefused extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;

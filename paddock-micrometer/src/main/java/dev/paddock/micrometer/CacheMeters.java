@@ -22,9 +22,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The meters of one cache, all registered at once: an event then finds its meter in a field. */
+/** The meters of one cache. They are registered up front, so an event needs no registry lookup. */
 final class CacheMeters {
-  /** What {@link CacheEvent.StoreFailed} names, and a last one for what a later core may add. */
+  /** The values of the {@code operation} tag for {@link CacheEvent.StoreFailed}. */
   private static final String[] OPERATIONS = {
     "get", "get_or_acquire", "fill", "put", "invalidate", "extend", "release", Meters.OTHER
   };
@@ -193,7 +193,8 @@ final class CacheMeters {
   }
 
   /**
-   * One of Paddock's own caches may share an adopted cache's name. Registering twice is harmless.
+   * Registers these meters on demand, because one of Paddock's own caches may share an adopted
+   * cache's name. Registering them twice is harmless.
    */
   private OwnCacheMeters own() {
     OwnCacheMeters known = own;
@@ -204,7 +205,7 @@ final class CacheMeters {
     return known;
   }
 
-  /** Counts an event; what is most frequent comes first. */
+  /** Counts an event. The most frequent types are checked first. */
   void count(CacheEvent event) {
     if (event instanceof CacheEvent.Hit hit && !hit.negative()) {
       hits.increment();
@@ -240,7 +241,7 @@ final class CacheMeters {
       countFill(fill);
     } else if (event instanceof CacheEvent.NotStored skipped) {
       notStored.increment();
-      // A full Redis refuses the lease already, so no fill is sent.
+      // A full Redis refuses even the lease, so there is no fill event to count.
       if (Coordinator.STORE_FULL.equals(skipped.reason())) {
         Meters.of(fills, FillOutcome.REFUSED).increment();
       }

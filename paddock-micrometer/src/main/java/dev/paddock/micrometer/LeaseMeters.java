@@ -11,7 +11,7 @@ import io.micrometer.core.instrument.Timer;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The meters of leases that share a value of the tag {@code lease}, or of all. */
+/** The lock meters for one value of the {@code lease} tag, or for all locks without that tag. */
 final class LeaseMeters {
   private static final String[] OPERATIONS = {"acquire", "extend", "release", Meters.OTHER};
 

@@ -23,9 +23,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Registers meters with common tags. The value of every other tag is of a closed set. */
+/** Registers meters with common tags. Every other tag has a fixed set of values. */
 final class Meters {
-  /** The value of a tag for what is not in its set. */
+  /** The tag value for anything outside the fixed set. */
   static final String OTHER = "other";
 
   private static final Duration[] BUCKETS = {
@@ -112,16 +112,16 @@ final class Meters {
         .register(registry);
   }
 
-  /** Registers a counter that is kept elsewhere. */
+  /** Registers a counter that reads its total from the supplier. */
   void total(String name, String description, DoubleSupplier value) {
-    // The observed object is held weakly, so it is one that lives as long as the meter.
+    // Micrometer holds the observed object weakly. The registry lives as long as the meter.
     FunctionCounter.builder(name, registry, ignored -> value.getAsDouble())
         .description(description)
         .tags(tags)
         .register(registry);
   }
 
-  /** A meter for each value of an enum. */
+  /** Creates a meter for each constant of an enum. */
   static <E extends Enum<E>, M> Map<E, M> perValue(Class<E> values, Function<E, M> meter) {
     Map<E, M> all = new EnumMap<>(values);
     for (E value : values.getEnumConstants()) {
@@ -130,10 +130,7 @@ final class Meters {
     return all;
   }
 
-  /**
-   * A meter for each name, found by the name in upper case; the last stands for all that are not
-   * there.
-   */
+  /** Creates a meter for each name, keyed in upper case. The names must include {@link #OTHER}. */
   static <M> Map<String, M> perName(String[] names, Function<String, M> meter) {
     Map<String, M> all = new HashMap<>();
     for (String name : names) {
@@ -151,7 +148,7 @@ final class Meters {
     return meter != null ? meter : requireNonNull(meters.get(OTHER.toUpperCase(Locale.ROOT)));
   }
 
-  /** Timers take no negative values. */
+  /** Clamps a duration, because timers drop negative values. */
   static Duration atLeastZero(Duration duration) {
     return duration.isNegative() ? Duration.ZERO : duration;
   }

@@ -25,7 +25,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the events of caches and leases into meters of Micrometer.
+ * Publishes Micrometer metrics for caches and locks.
  *
  * <pre>{@code
  * PaddockMetrics metrics = PaddockMetrics.of(registry);
@@ -33,19 +33,19 @@ import org.jspecify.annotations.Nullable;
  * LeaseLock lock = LeaseLock.newBuilder().store(uri).listener(metrics).build();
  * }</pre>
  *
- * <p>All tags have values of closed sets, but for {@code cache}, the name of the cache: never a
- * key, and no name of a lease unless {@link Builder#leaseTag} asks for it. The meters of a cache
- * are registered together, at its first event at the latest, and are found in fields from then on;
- * an event makes no tags and takes no lock. They stay in the registry when a Paddock closes.
+ * <p>Every tag except {@code cache} has a fixed set of values. Tags never contain keys, and contain
+ * lock names only if you set {@link Builder#leaseTag}. The meters of a cache are registered
+ * together, at its first event at the latest, so later events create no tags and take no lock.
+ * Meters stay in the registry when a Paddock closes.
  *
- * <p>One instance may listen to several Paddocks and locks of a process; their figures are then
- * added. Two instances with one registry need different {@link Builder#tags}, for the gauges of the
- * second are ignored else. Thread-safe. Blocks nowhere, as far as the registry does not.
+ * <p>One instance may listen to several Paddocks and locks of a process; their counts are then
+ * summed. Two instances with one registry need different {@link Builder#tags}, or the second one's
+ * gauges are ignored. This class is thread-safe, and blocks only if the registry does.
  *
  * @since 0.1.0
  */
 public final class PaddockMetrics implements PaddockListener, LeaseListener {
-  /** So many values of the tag {@code lease}; what comes after has the value "other". */
+  /** The maximum number of values of the {@code lease} tag. Further values become "other". */
   static final int LEASE_TAGS_MAX = 100;
 
   private final MeterRegistry registry;
@@ -57,7 +57,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   private final ConcurrentHashMap<String, CacheMeters> caches = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<String, LeaseMeters> leases = new ConcurrentHashMap<>();
 
-  /** Stands in for the state while no Paddock is monitored. */
+  /** The number of open circuit breakers according to events, used if no Paddock is monitored. */
   private final AtomicInteger open = new AtomicInteger();
 
   private final Counter opened;
@@ -78,22 +78,12 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     builder.caches.forEach(this::of);
   }
 
-  /**
-   * Makes a listener with default settings.
-   *
-   * @param registry takes the meters
-   * @return the listener
-   */
+  /** Creates a listener with default settings that registers its meters in the given registry. */
   public static PaddockMetrics of(MeterRegistry registry) {
     return newBuilder(registry).build();
   }
 
-  /**
-   * Begins to make a listener.
-   *
-   * @param registry takes the meters
-   * @return a builder
-   */
+  /** Returns a builder for a listener that registers its meters in the given registry. */
   public static Builder newBuilder(MeterRegistry registry) {
     return new Builder(registry);
   }
@@ -109,7 +99,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   }
 
   /**
-   * As {@link #monitor(Paddock)}, for an integration that has replay queues of its own.
+   * Works like {@link #monitor(Paddock)}, for an integration that has replay queues of its own.
    *
    * @param paddock a Paddock that has this listener
    * @param queued returns the size of the integration's queue for a cache name
@@ -142,7 +132,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   @Override
   public void onEvent(CacheEvent event) {
     if (event instanceof CacheEvent.BreakerChanged changed) {
-      // Of a shard of the store, whichever cache's command has shown it.
+      // A circuit breaker belongs to a shard, so the event's cache is irrelevant.
       if (changed.open()) {
         open.incrementAndGet();
         opened.increment();
@@ -196,7 +186,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     return leases.computeIfAbsent(bounded, tag -> new LeaseMeters(meters.with("lease", tag)));
   }
 
-  /** Makes a {@link PaddockMetrics}. Not thread-safe. */
+  /** Builds a {@link PaddockMetrics}. Not thread-safe. */
   public static final class Builder {
     private static final String USUAL_MANAGER = "paddock";
 
@@ -212,33 +202,21 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
       this.registry = requireNonNull(registry, "registry");
     }
 
-    /**
-     * Adds tags to all meters.
-     *
-     * @param more the tags; none by default
-     * @return this
-     */
+    /** Adds tags to all meters. There are none by default. */
     public Builder tags(Iterable<Tag> more) {
       tags = tags.and(requireNonNull(more, "more"));
       return this;
     }
 
-    /**
-     * Registers the meters of caches at once, so that they show as zero before the first event.
-     *
-     * @param names the names of the caches; none by default
-     * @return this
-     */
+    /** Registers the named caches' meters up front, so they show zero before the first event. */
     public Builder caches(Collection<String> names) {
       caches.addAll(List.copyOf(names));
       return this;
     }
 
     /**
-     * Sets whether timers have buckets, which are most of the time series of a cache.
-     *
-     * @param on true by default
-     * @return this
+     * Sets whether timers publish histogram buckets, which make up most of a cache's time series.
+     * They do by default.
      */
     public Builder histograms(boolean on) {
       histograms = on;
@@ -246,12 +224,9 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
 
     /**
-     * Sets whether there are {@code cache.gets}, {@code cache.puts} and {@code cache.removals} too,
-     * which Spring Boot has for any cache. To be turned off if something else registers them for
-     * the same caches.
-     *
-     * @param on true by default
-     * @return this
+     * Sets whether to also publish Spring Boot's standard meters: {@code cache.gets}, {@code
+     * cache.puts} and {@code cache.removals}. This is on by default. Turn it off if something else
+     * registers them for the same caches.
      */
     public Builder springNames(boolean on) {
       springNames = on;
@@ -259,11 +234,9 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
 
     /**
-     * Sets the value of the tag {@code cache.manager} of Spring's meters.
+     * Sets the {@code cache.manager} tag of Spring's standard meters. The default is "paddock".
      *
-     * @param name the name of the cache manager, "paddock" by default
-     * @return this
-     * @throws IllegalStateException if it was set already
+     * @throws IllegalStateException if it was already set
      */
     public Builder cacheManager(String name) {
       if (cacheManager != null) {
@@ -274,14 +247,13 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
 
     /**
-     * Gives the meters of leases a tag {@code lease}, made of the lease's name. By default they
-     * have none, since names may be as many as there are orders or customers.
+     * Adds a {@code lease} tag to the lock meters. There is none by default, because there may be a
+     * lock name for every order or customer.
      *
-     * @param tag makes a value of few out of a name, for instance its part before the first colon;
-     *     called for each event, so it must be quick. Null and an empty text become "other", and so
-     *     does each value beyond the first 100
-     * @return this
-     * @throws IllegalStateException if it was set already
+     * @param tag maps a lock's name to one of a few values, such as the part before the first
+     *     colon. It runs for every event, so it must be fast. Null, an empty string and any value
+     *     after the first 100 become "other"
+     * @throws IllegalStateException if it was already set
      */
     public Builder leaseTag(Function<? super String, String> tag) {
       if (leaseTag != null) {
@@ -296,10 +268,10 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     }
 
     /**
-     * Makes the listener.
+     * Builds the listener, which you pass to the builder of a Paddock or a lock.
      *
-     * @return the listener, to be given to builders of Paddocks and locks
-     * @throws IllegalStateException if {@link #cacheManager} was set without Spring's names
+     * @throws IllegalStateException if {@link #cacheManager} is set while {@link #springNames} is
+     *     off
      */
     public PaddockMetrics build() {
       if (!springNames && cacheManager != null) {

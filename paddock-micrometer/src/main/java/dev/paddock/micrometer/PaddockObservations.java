@@ -134,8 +134,8 @@ public final class PaddockObservations {
     }
   }
 
-  /** The thread is anybody's: what is current there says nothing about the caller. */
-  @SuppressWarnings("try") // A scope is there to be closed.
+  /** Starts observing a wait. Any thread may call this, so its current observation is ignored. */
+  @SuppressWarnings("try") // The scope is only opened and closed.
   private Consumer<WaitEnd> startWait(String cache, @Nullable Observation here) {
     Observation observation =
         Observation.createNotStarted(WAIT_NAME, registry)
@@ -196,7 +196,7 @@ public final class PaddockObservations {
     return observation.start();
   }
 
-  @SuppressWarnings("try") // A scope is there to be closed.
+  @SuppressWarnings("try") // The scope is only opened and closed.
   private static <K, V> @Nullable V load(
       Observation observation, Loader<K, V> loader, K key, LoadContext<K, V> context)
       throws Exception {
@@ -212,14 +212,14 @@ public final class PaddockObservations {
     }
   }
 
-  @SuppressWarnings("try") // As above.
+  @SuppressWarnings("try") // The scope is only opened and closed.
   private static <K, V> CompletionStage<? extends @Nullable V> loadAsync(
       Observation observation, AsyncLoader<K, V> loader, K key, LoadContext<K, V> context)
       throws Exception {
     try (Observation.Scope scope = observation.openScope()) {
       CompletionStage<? extends @Nullable V> stage = loader.loadAsync(key, context);
       if (stage == null) {
-        // Paddock says what is wrong with that.
+        // The cache reports a null stage as an error.
         end(observation, null, null);
         observation.stop();
         return stage;
@@ -236,7 +236,7 @@ public final class PaddockObservations {
     }
   }
 
-  @SuppressWarnings("try") // As above.
+  @SuppressWarnings("try") // The scope is only opened and closed.
   private static <K, V> Map<? extends K, ? extends @Nullable V> loadAll(
       Observation observation, BulkLoader<K, V> loader, Set<K> keys, BulkContext<K, V> context)
       throws Exception {
@@ -252,7 +252,7 @@ public final class PaddockObservations {
     }
   }
 
-  @SuppressWarnings("try") // As above.
+  @SuppressWarnings("try") // The scope is only opened and closed.
   private static <K, V>
       CompletionStage<? extends Map<? extends K, ? extends @Nullable V>> loadAllAsync(
           Observation observation,
@@ -264,7 +264,7 @@ public final class PaddockObservations {
       CompletionStage<? extends Map<? extends K, ? extends @Nullable V>> stage =
           loader.loadAsync(keys, context);
       if (stage == null) {
-        // As for one key.
+        // The cache reports a null stage as an error.
         end(observation, null, null);
         observation.stop();
         return stage;

@@ -10,8 +10,8 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 
 /**
- * The meters that Micrometer's cache binders and Spring Boot have for any cache, with the same
- * tags: a registry for Prometheus refuses one name with two sets of tags.
+ * The standard cache meters of Micrometer and Spring Boot. They need the standard tags too, because
+ * a Prometheus registry rejects one name with two sets of tags.
  */
 final class SpringCounters {
   private final Counter hits;
@@ -35,7 +35,7 @@ final class SpringCounters {
             .register(registry);
   }
 
-  /** Counters that nobody sees. */
+  /** Returns counters that are not published. */
   static SpringCounters off(String cache) {
     return new SpringCounters(new CompositeMeterRegistry(), Tags.empty(), "", cache);
   }

@@ -34,7 +34,7 @@ final class StateMeters {
     register(paddock);
   }
 
-  /** A cache that is built later gets its gauges at its first event. */
+  /** Registers the gauges of a cache that was built after monitoring began. */
   void onEvent(String cache) {
     if (!seen.contains(cache) && seen.add(cache)) {
       registerAll();
@@ -45,9 +45,7 @@ final class StateMeters {
     sources.keySet().forEach(this::register);
   }
 
-  /**
-   * Empty if no Paddock is monitored. A closed one keeps its last state, which no longer counts.
-   */
+  /** Counts open circuit breakers, ignoring closed Paddocks. Empty if no Paddock is monitored. */
   OptionalInt openBreakers() {
     return sources.keySet().stream()
         .map(Paddock::state)

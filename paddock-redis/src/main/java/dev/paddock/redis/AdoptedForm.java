@@ -43,8 +43,6 @@ public final class AdoptedForm {
    *
    * @param transport the connection, which the store owns and closes, also when this fails
    * @param environment clocks and timers
-   * @param options timeouts
-   * @return the store
    */
   public static RedisFillStore open(
       RedisTransport transport, Environment environment, StoreOptions options) {
@@ -56,8 +54,6 @@ public final class AdoptedForm {
    *
    * @param transport the connection, which the store owns and closes, also when this fails
    * @param environment clocks and timers
-   * @param options timeouts
-   * @return the store
    */
   public static CompletionStage<RedisFillStore> openAsync(
       RedisTransport transport, Environment environment, StoreOptions options) {

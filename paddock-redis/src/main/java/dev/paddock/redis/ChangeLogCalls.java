@@ -21,7 +21,7 @@ final class ChangeLogCalls {
 
   private static final int DIGITS = 16;
 
-  /** Servers before 7.2 report a script's forbidden command without a code. */
+  /** Matches refusals by their text too, because before 7.2 a script's ACL error has no code. */
   private static final Pattern FORBIDDEN =
       Pattern.compile("NOPERM|WRONGTYPE|can't run this command|ACL failure");
 

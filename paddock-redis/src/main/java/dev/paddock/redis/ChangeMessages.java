@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What is said on the channel of a space: {@code K} and the key that was changed, or {@code B}, a
- * barrier in 16 digits and its label.
+ * Parses the messages on a cache's change channel. {@code K} is followed by a changed key, and
+ * {@code B} by a 16-digit invalidation timestamp and the label of its tag or cache.
  */
 final class ChangeMessages implements Consumer<byte[]> {
   private static final int MILLIS = 16;
@@ -34,7 +34,7 @@ final class ChangeMessages implements Consumer<byte[]> {
     this.readBarrier = readBarrier;
   }
 
-  /** Passes a message on. An empty one says that some were missed; so does one of another form. */
+  /** Notifies the listener. An empty or unknown message means that changes may have been missed. */
   @Override
   public void accept(byte[] message) {
     if (message.length > 0 && message[0] == 'K') {
@@ -52,8 +52,8 @@ final class ChangeMessages implements Consumer<byte[]> {
   }
 
   /**
-   * All databases of a server share its channels, so a barrier counts only if this one has it. If
-   * that can't be checked, a needless reload is the safe side.
+   * Checks that this database has the invalidation timestamp, because all databases of a server
+   * share its channels. If the check fails, the invalidation applies, which at worst reloads.
    */
   private void confirm(String label, long barrier) {
     StoreKey key = BarrierRequest.keyOf(space, label.startsWith("t") ? label.substring(1) : null);

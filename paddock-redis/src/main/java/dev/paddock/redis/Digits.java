@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis;
 
-/** Numbers of fixed width in ASCII, as headers and scripts use them. */
+/** Encodes and decodes the fixed-width ASCII numbers of headers and scripts. */
 final class Digits {
   private static final int WIDE = 19;
   private static final byte[] HEX = {
@@ -13,7 +13,7 @@ final class Digits {
 
   private Digits() {}
 
-  /** Writes a number that is not negative and fits. */
+  /** Writes a non-negative number, padded with zeros to the given width. */
   static void putDecimal(byte[] to, int at, int width, long value) {
     long rest = value;
     for (int i = at + width - 1; i >= at; i--) {
@@ -31,7 +31,7 @@ final class Digits {
     return digits;
   }
 
-  /** Reads at most 18 digits; -1 if one of the bytes is none. */
+  /** Parses up to 18 digits. Returns -1 if a byte is not a digit. */
   static long decimal(byte[] from, int at, int width) {
     long value = 0;
     for (int i = at; i < at + width; i++) {
@@ -44,12 +44,12 @@ final class Digits {
     return value;
   }
 
-  /** Writes a fencing token: all the digits that a long may have. */
+  /** Encodes a fencing token in 19 digits, which is enough for any long. */
   static byte[] wide(long value) {
     return decimal(value, WIDE);
   }
 
-  /** Reads what {@link #wide(long)} has written; -1 if it is anything else. */
+  /** Parses a fencing token of 19 digits. Returns -1 if it is malformed. */
   static long wide(byte[] from) {
     if (from.length != WIDE) {
       return -1;
@@ -60,7 +60,7 @@ final class Digits {
       return -1;
     }
     long value = high * 10_000_000_000L + low;
-    // Beyond the greatest long it has turned negative.
+    // A negative value means that the long has overflowed.
     return value < 0 ? -1 : value;
   }
 

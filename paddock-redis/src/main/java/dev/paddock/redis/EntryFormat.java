@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The stored form of an entry: a header of fixed width in ASCII, and the payload. */
+/** Encodes and decodes a stored entry: a fixed-width ASCII header, followed by the payload. */
 final class EntryFormat {
   /*
    * offset  bytes
@@ -33,9 +33,9 @@ final class EntryFormat {
    * each after its length in bytes, four digits. Marker versions may follow, with or without tags:
    * "M", 16 hexadecimal digits for the cache and for each tag, and a line feed.
    *
-   * Fields are followed by one space, the last by a line feed. The scripts judge a header by the same
-   * rules (rules.lua): a value that they take for fresh and this class can't read would be handed
-   * out for ever and never be replaced.
+   * Fields are followed by one space, the last by a line feed. The scripts (rules.lua) must parse a
+   * header by the same rules. A value that they consider fresh but this class can't read would be
+   * returned forever and never replaced.
    */
   static final int FIXED = 99;
 
@@ -117,7 +117,7 @@ final class EntryFormat {
     return all.toByteArray();
   }
 
-  /** The tags of an extension. */
+  /** Parses the tags in the header's extension. */
   private static List<String> tags(byte[] bytes, int end) {
     long count = end - FIXED < TAG_COUNT ? MALFORMED : Digits.decimal(bytes, FIXED, TAG_COUNT);
     if (count < 1) {
@@ -137,7 +137,7 @@ final class EntryFormat {
     return tags;
   }
 
-  /** Encodes the part of the header that tells one stored entry from another. */
+  /** Encodes the header fields that identify a stored entry. */
   static byte[] identity(StoredEntry entry) {
     byte[] header = new byte[FIXED];
     putHeader(header, entry, FIXED);
@@ -168,7 +168,7 @@ final class EntryFormat {
     to[FIXED - 1] = '\n';
   }
 
-  /** Decodes what is stored; never throws. */
+  /** Decodes a stored value. Never throws. */
   static ReadReply decode(byte[] bytes) {
     if (bytes.length < FIXED) {
       return new ReadReply.Unreadable("shorter than a header");
@@ -251,13 +251,13 @@ final class EntryFormat {
     }
     for (int i = 0; i < versions.length; i++) {
       int from = at + 1 + i * VERSION;
-      // No marker has this version, so a damaged one causes a miss.
+      // Give a damaged version a value that no marker has, so that it causes a miss.
       versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
     }
     return entry.withMarkerVersions(List.of(versions));
   }
 
-  /** Reads what tools want to know without the payload; null for what is none of Paddock's. */
+  /** Parses only the header, for tools. Returns null if Paddock did not write the value. */
   static StoredForm.@Nullable ValueHead head(byte[] bytes) {
     if (bytes.length < FIXED || bytes[0] != 'P' || bytes[1] != 'D' || bytes[2] != 'K') {
       return null;

@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import dev.paddock.StoreException;
 import java.util.regex.Pattern;
 
-/** Turns what went wrong into a {@link StoreException} that says whether it may have happened. */
+/** Converts failures to {@link StoreException}s that say whether the command may have run. */
 final class Failures {
   private static final int KEY_CHARACTERS = 100;
 
@@ -18,8 +18,8 @@ final class Failures {
               + "|CLUSTERDOWN|CROSSSLOT|MASTERDOWN|NOAUTH|WRONGPASS|BUSY");
 
   /**
-   * The scripts' own marks on the error of a command in them: nothing has been written, something
-   * has. The same code can mean either there, for rights differ by command.
+   * Scripts prefix an error with UNDONE if they have written nothing, and otherwise with PARTIAL.
+   * The error code alone does not show this, because ACL permissions differ by command.
    */
   private static final Pattern UNDONE = code("UNDONE");
 
@@ -69,7 +69,7 @@ final class Failures {
     return new StoreException(operation + " of " + shown(key) + " failed", error, true);
   }
 
-  /** Redis puts its own ERR before a script's error, which may already start with one. */
+  /** Strips the UNDONE or PARTIAL prefix, and the second ERR that Redis may have added. */
   private static String withoutMark(String message) {
     return MARK.matcher(message).replaceFirst("").replaceFirst("^ERR ERR ", "ERR ");
   }

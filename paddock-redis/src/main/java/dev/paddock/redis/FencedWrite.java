@@ -80,10 +80,8 @@ public final class FencedWrite {
    * Sets a value.
    *
    * @param key the application's key
-   * @param value the value
    * @param timeToLive at least 1 ms; null for no expiry
    * @param lease supplies the token, even if it is no longer valid
-   * @return the write, to be sent
    * @throws IllegalArgumentException if the time to live is under 1 ms
    */
   public static FencedWrite set(
@@ -95,11 +93,9 @@ public final class FencedWrite {
    * Sets a value.
    *
    * @param key the application's key
-   * @param value the value
    * @param timeToLive at least 1 ms; null for no expiry
    * @param token the fencing token; at least 1
    * @param uniqueId of the lease that has the token
-   * @return the write, to be sent
    * @throws IllegalArgumentException if the time to live or the token is too small
    */
   public static FencedWrite set(
@@ -121,7 +117,6 @@ public final class FencedWrite {
    *
    * @param key the application's key
    * @param lease supplies the token, even if it is no longer valid
-   * @return the write, to be sent
    */
   public static FencedWrite delete(byte[] key, Lease lease) {
     return new FencedWrite(key, lease.fencingToken(), lease.uniqueId(), "DEL", NOTHING, 0);
@@ -140,11 +135,7 @@ public final class FencedWrite {
     return new FencedWrite(key, floor, NOBODY, "FLOOR", NOTHING, 0);
   }
 
-  /**
-   * Returns the script, for {@code EVAL}.
-   *
-   * @return a copy
-   */
+  /** Returns a copy of the script, for {@code EVAL}. */
   public byte[] script() {
     return SCRIPT.bytes().clone();
   }
@@ -159,20 +150,12 @@ public final class FencedWrite {
     return SCRIPT.sha1();
   }
 
-  /**
-   * Returns the two keys, which share a cluster slot.
-   *
-   * @return a copy
-   */
+  /** Returns a copy of the script's two keys, which share a cluster slot. */
   public byte[][] keys() {
     return keys.clone();
   }
 
-  /**
-   * Returns the arguments.
-   *
-   * @return a copy
-   */
+  /** Returns a copy of the script's arguments. */
   public byte[][] args() {
     return args.clone();
   }

@@ -19,9 +19,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists adopted values or their lease records, on one primary after the other. A cursor is the
- * primary's first slot and its own cursor. A transport that is no {@link KeyScanner} runs SCAN in a
- * script.
+ * Scans for adopted values or their lease records, one primary at a time. A cursor consists of the
+ * primary's first slot and its SCAN cursor. Without a {@link KeyScanner}, SCAN runs in a script.
  */
 record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern, boolean leased) {
   private static final ScriptText SCRIPT = ScriptText.of(List.of(), "scan");
@@ -87,7 +86,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
     return text.getBytes(ISO_8859_1);
   }
 
-  /** Shaped like a lease record of the pattern's keys, which the ACL permits. */
+  /** Returns a routing key in the slot. It looks like a lease record, so the ACL permits it. */
   private byte[] keyIn(int slot) {
     byte[] tag = SlotTags.tag(slot);
     byte[] lease = AdoptedForm.leaseKey(tag);
@@ -105,7 +104,9 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
     return null;
   }
 
-  /** A slot tag has no braces, so the first closing one ends it, and a colon follows. */
+  /**
+   * Strips the prefix from a lease key. The prefix ends with the first closing brace and a colon.
+   */
   private static byte[] valueKey(byte[] lease) {
     return Arrays.copyOfRange(lease, new String(lease, ISO_8859_1).indexOf('}') + 2, lease.length);
   }

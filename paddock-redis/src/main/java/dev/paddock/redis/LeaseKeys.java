@@ -8,9 +8,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 /**
- * The keys of a lease: {@code pdk:lease:{TAG}:<name>} for the lease, {@code pdk:lease:{TAG}} for
- * the counter of its bucket. Counters have no TTL, so there is one for each of 1024 buckets and not
- * for each name; both keys share a cluster slot by the bucket's tag.
+ * Builds a lock's keys: {@code pdk:lease:{TAG}:<name>} for the lease, and {@code pdk:lease:{TAG}}
+ * for its token counter. Counters never expire, so names are hashed into 1024 buckets with one
+ * counter each. The bucket's hash tag puts both keys in the same cluster slot.
  */
 final class LeaseKeys {
   static final int BUCKETS = 1024;
@@ -20,7 +20,7 @@ final class LeaseKeys {
   /** Returns the lease key and the counter key of a name. */
   static byte[][] of(String name) {
     byte[] bytes = name.getBytes(UTF_8);
-    // The slots of neighbouring buckets lie far apart, so that a cluster's nodes share the buckets.
+    // Space the buckets evenly over the slots, so that they spread over a cluster's nodes.
     int slot = SlotTags.hash(bytes) % BUCKETS * (SlotTags.SLOTS / BUCKETS);
     String counter = "pdk:lease:{" + new String(SlotTags.tag(slot), US_ASCII) + "}";
     return new byte[][] {(counter + ":" + name).getBytes(UTF_8), counter.getBytes(US_ASCII)};

@@ -16,18 +16,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The hints of one lease, passed on to this process when it is its turn. */
+/** Receives a lock's release notifications, and wakes this process when it is next in the queue. */
 final class LeaseLine implements HintSubscription {
   /*
-   * A release tells all who listen which processes wait, and in which order: the line. The first of
-   * them asks at once. Each of the others asks too if it hears nothing more for a while, the longer the
-   * further behind it is: the first may be gone, or its waiters may. A process that is not in the line
-   * asks as if it were the last; that goes on even if more hints come, since nothing says that its turn
-   * gets nearer.
+   * A release publishes the queue of waiting processes. The first one requests the lock right away.
+   * It may have died or given up, so the others try too if no further notification arrives. Their
+   * delay grows with their position. A process that is not in the queue waits as if it were last,
+   * and further notifications do not restart its delay, since it is not moving up.
    *
-   * Whoever asks because it is its turn takes the line from its own place on along, once: the server
-   * puts it into the lease that it grants, or into that of whoever was faster. A line that is lost all
-   * the same (a process died with it, or its request was) is made anew by those who ask later.
+   * A woken process sends the rest of the queue with its next request. The server stores it in the
+   * new lease, even if another process has won. If the queue is lost with a process or a request,
+   * later requests rebuild it.
    */
   static final int PLACE = 9;
 
@@ -43,7 +42,8 @@ final class LeaseLine implements HintSubscription {
 
   private final ShortLock lock = new ShortLock();
 
-  // Under the lock. The line from this place on, and the line that it will be when the time is up.
+  // Guarded by the lock. Both hold the queue from this process onward: one for the next request,
+  // and one that is appended to it when the delay ends.
   private String turn = "";
   private String later = "";
   private boolean due;
@@ -52,12 +52,11 @@ final class LeaseLine implements HintSubscription {
   private boolean closed;
 
   /**
-   * Subscribes.
+   * Subscribes to the lock's channel.
    *
-   * @param place this process's own
-   * @param onHint runs when this process should ask
-   * @param onClose is told the end
-   * @param subscribe gives messages to whom it is given
+   * @param place this process's entry in the queue
+   * @param onHint runs when this process should request the lock
+   * @param subscribe subscribes the given consumer to the channel
    */
   LeaseLine(
       Environment environment,
@@ -72,7 +71,7 @@ final class LeaseLine implements HintSubscription {
     this.subscription = subscribe.apply(this::heard);
   }
 
-  /** Makes a place that no other process has, or hardly ever. */
+  /** Creates a random queue entry that identifies this process. Collisions are very unlikely. */
   static String newPlace(Environment environment) {
     return HexFormat.of().toHexDigits((int) environment.randomLong()) + ",";
   }
@@ -86,7 +85,7 @@ final class LeaseLine implements HintSubscription {
         return;
       }
       if (at == 0) {
-        // A line that nobody has taken along yet: who is in it came earlier.
+        // Processes from an earlier queue that was not sent yet stay in front.
         turn = joined(turn, line);
         later = "";
         due = false;
@@ -106,7 +105,7 @@ final class LeaseLine implements HintSubscription {
     onHint.run();
   }
 
-  /** A line with those of another behind it who are not in it yet. */
+  /** Appends one queue to another, skipping duplicates. */
   private static String joined(String front, String behind) {
     StringBuilder line = new StringBuilder(front);
     for (int i = 0; i + PLACE <= behind.length(); i += PLACE) {
@@ -118,13 +117,13 @@ final class LeaseLine implements HintSubscription {
     return line.toString();
   }
 
-  /** One timer is enough: it is not moved with each hint, but looks again when it goes off. */
+  /** Starts the timer unless it is running. It rechecks the due time when it fires. */
   private void arm() {
     if (timer == NO_TIMER) {
       try {
         timer = environment.schedule(this::tick, dueNanos - environment.nanoTime());
       } catch (RejectedExecutionException e) {
-        // Shut down: nobody waits any more.
+        // The timer is shut down, so no waiters are left.
         due = false;
       }
     }
@@ -150,7 +149,7 @@ final class LeaseLine implements HintSubscription {
     onHint.run();
   }
 
-  /** Returns the line from this place on if it is this process's turn, else nothing; once. */
+  /** Removes and returns the queue to send with a request. Empty unless this process was woken. */
   String takeTurn() {
     lock.lock();
     try {

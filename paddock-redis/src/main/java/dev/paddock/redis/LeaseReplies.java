@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes what the scripts of leases answer: a status, the server's time, and what they add. */
+/** Decodes the replies of lock scripts: a status, the server's time and further fields. */
 final class LeaseReplies {
   private static final int SHORT = 2;
   private static final int EXPIRY = 3;
@@ -24,13 +24,12 @@ final class LeaseReplies {
 
   private LeaseReplies() {}
 
-  /** Decodes one script's reply. */
   @FunctionalInterface
   interface Decoder<T> {
     T decode(List<byte[]> reply) throws Undecodable;
   }
 
-  /** Decodes a reply, and passes on the time that is in it. Only a release answers without one. */
+  /** Decodes a reply and reports its server time to the clock. Only a release has no time. */
   static <T> T decode(@Nullable List<byte[]> reply, Replies.Clock clock, Decoder<T> decoder)
       throws Undecodable {
     if (reply == null || reply.isEmpty()) {
@@ -51,7 +50,7 @@ final class LeaseReplies {
     return decimal(reply, 1, 16);
   }
 
-  /** Passes the token of the lease's holder, whoever that is, to {@code seen}. */
+  /** Decodes the reply to an acquire, and passes the current holder's token to {@code seen}. */
   static LeaseReply lease(List<byte[]> reply, long validMillis, LongConsumer seen)
       throws Undecodable {
     boolean handedOver = reply.size() > LEASE;
@@ -88,7 +87,7 @@ final class LeaseReplies {
     return new Copy(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
   }
 
-  /** What a server knows of a lease; the owner is null if nobody holds it. */
+  /** The state of a lock on one server. The owner is null if the lock is free. */
   record Inspection(
       @Nullable String owner,
       long token,
@@ -150,7 +149,6 @@ final class LeaseReplies {
     return value;
   }
 
-  /** A fencing token may have all the digits of a long. */
   static long token(List<byte[]> reply, int index) throws Undecodable {
     long token = Digits.wide(reply.get(index));
     if (token < 0) {

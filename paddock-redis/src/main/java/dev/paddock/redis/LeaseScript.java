@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 import java.util.List;
 
-/** The scripts of leases. */
+/** The Lua scripts for locks. */
 enum LeaseScript {
   LEASE_ACQUIRE(
       ScriptText.withRules(List.of("lease_start"), List.of("lease_common"), "LEASE_ACQUIRE")),
@@ -16,7 +16,7 @@ enum LeaseScript {
   LEASE_EXPIRE,
   REDLOCK_RESTORE;
 
-  // Nobody changes it once it is made.
+  // ScriptText is effectively immutable.
   @SuppressWarnings("ImmutableEnumChecker")
   private final ScriptText text;
 
@@ -28,7 +28,7 @@ enum LeaseScript {
     this.text = text;
   }
 
-  /** As {@link Script#load}. */
+  /** Reads the scripts from the class path now, so that an I/O thread does not have to. */
   static void load() {}
 
   ScriptText text() {

@@ -68,7 +68,10 @@ final class PermitMessages {
         parts.group(6).isEmpty() ? List.of() : List.of(parts.group(6).split(",")));
   }
 
-  /** A message is the number of processes and the ids that should report; any other asks all. */
+  /**
+   * Parses a notification, which has the process count and the IDs of the processes that should
+   * report their permits. Any other message makes every process report.
+   */
   static void deliver(byte[] message, String process, PermitListener listener) {
     String text = new String(message, US_ASCII);
     Matcher count = NOTIFICATION.matcher(text);

@@ -63,8 +63,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Clocks.</b> The store estimates each server's time with the monotonic clock, so this
  * process's wall clock does not matter, even if it jumps. If a server's clock jumps, the store
- * notices with the next reply. While it is in use, the store runs one timer, which asks for the
- * time of any server whose replies have not included it. An idle store has no timer.
+ * notices with the next reply. A jump forward expires values and leases early. A jump back makes
+ * values and hold-offs last longer, and ends existing leases. While it is in use, the store runs
+ * one timer, which asks for the time of any server whose replies have not included it. An idle
+ * store has no timer.
  */
 public final class RedisFillStore implements FillStore {
   static final ScriptText PERMITS =
@@ -114,7 +116,6 @@ public final class RedisFillStore implements FillStore {
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @throws StoreException if the server does not reply in time, or replies with an error
    * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
@@ -130,7 +131,6 @@ public final class RedisFillStore implements FillStore {
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @return the store, or a stage that fails with a {@link StoreException} if the server does not
    *     reply within the connect timeout, or replies with an error
    */
@@ -200,7 +200,7 @@ public final class RedisFillStore implements FillStore {
           .whenComplete(
               (bytes, error) -> {
                 if (error != null && Failures.isNoRight(Completions.unwrapAll(error))) {
-                  // A user who was given the rights for single reads has no MGET.
+                  // The ACL may allow GET but not MGET.
                   readInto(reading, false);
                 } else {
                   reading.accept(bytes, error);
@@ -219,7 +219,7 @@ public final class RedisFillStore implements FillStore {
     }
   }
 
-  /** A read under way, the receiver of its reply and the stage of what it says in one object. */
+  /** A pending read. It is both the callback and the result, which saves an allocation. */
   private final class Reading extends CompletableFuture<ReadReply>
       implements BiConsumer<byte @Nullable [], @Nullable Throwable> {
     private final StoreKey key;
@@ -296,7 +296,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<FillOutcome> fill(FillRequest request) {
     StoredEntry entry = request.entry();
-    // An expired negative entry stands for no value at all.
+    // An expired negative entry is the engine's request to delete the adopted value.
     boolean delete = form == ValueForm.ADOPTED && entry.negative() && entry.softExpiryMillis() == 0;
     byte[][] args = {
       ScriptArguments.grant(request.owner(), entry.epoch(), entry.seq()),
@@ -422,7 +422,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Void> probe(StoreKey key) {
     if (form == ValueForm.ADOPTED) {
-      // The application's key shapes are unknown here, and its ACL may allow no others.
+      // Skip the probe script, because the ACL may allow only the application's own keys.
       return FillStore.super.probe(key);
     }
     return done(call(Script.PROBE, key, new byte[0][], Replies::done));
@@ -433,7 +433,7 @@ public final class RedisFillStore implements FillStore {
     return transport.silentNanos(form.valueKey(key));
   }
 
-  /** The channel of a space; empty if there is no space, and so nobody to tell. */
+  /** Returns a cache's change channel, or an empty array if changes are not published. */
   private byte[] changeChannel(byte[] space) {
     if (space.length == 0 || form == ValueForm.ADOPTED) {
       return NOTHING;

@@ -45,6 +45,8 @@ import java.util.function.Supplier;
  * holder never saw the old token and the new primary's clock is behind by more than the failover
  * took.
  *
+ * <p><b>Order.</b> Waiting processes form a queue, but a newcomer may overtake them.
+ *
  * <p><b>Validity.</b> A lease is valid for its duration minus 1% and 2 ms. This allows for clock
  * drift and for the server's resolution of one millisecond, as in <a
  * href="https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Distributed Locks
@@ -71,7 +73,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private final long ackMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** The greatest token in any reply. A promoted replica may know neither it nor a later time. */
+  /** The greatest token seen. A promoted replica may lack it, and its clock may be behind. */
   private final AtomicLong greatestToken = new AtomicLong();
 
   private volatile boolean hasRequestedLease;
@@ -97,7 +99,6 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @throws StoreException if the server does not reply in time, or replies with an error
    * @throws dev.paddock.PaddockInterruptedException if the thread is interrupted while it waits;
    *     its flag stays set
@@ -118,7 +119,6 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @param replicas how many replicas have to acknowledge; 0 for none
    * @throws IllegalArgumentException if the number is negative, or the transport cannot wait for
    *     replicas, as on a cluster
@@ -147,7 +147,6 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
    *
    * @param transport the connection; it is closed with the store, or if opening fails
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @return the store, or a stage that fails with a {@link StoreException} if the server does not
    *     reply within the connect timeout, or replies with an error
    */
@@ -199,10 +198,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return acks == 0 ? commandTimeout : commandTimeout.multipliedBy(2);
   }
 
-  /**
-   * Passes a reply on, or a failure if it brought or extended a lease and too few replicas have
-   * acknowledged that.
-   */
+  /** Waits for replicas if the command wrote a lease, and fails if too few acknowledge it. */
   private <T> CompletionStage<T> acknowledged(
       String operation, String name, Object server, T reply, boolean written) {
     if (!written || !(transport instanceof ReplicaAcks replicas) || acks == 0) {
@@ -243,7 +239,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     return result;
   }
 
-  /** What is taken off for clocks: one per cent and 2 ms. */
+  /** Subtracts the allowance for clock drift, which is 1% plus 2 ms. */
   static long validMillis(long leaseMillis) {
     return leaseMillis - (leaseMillis + 99) / 100 - 2;
   }
@@ -314,7 +310,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
               }
               long left =
                   validForMillis - TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - asked);
-              // The estimate of the server's clock may have been wrong; the answer has mended it.
+              // Retry once: the estimate of the server's clock may have been off until this reply.
               if (reply.status() == LeaseReply.Status.TOO_LATE && again && left > 0) {
                 acquire(request, turn, left, false, result);
               } else {
@@ -366,8 +362,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     byte[][] keys = LeaseKeys.leaseOnly(name);
     Supplier<CompletionStage<Boolean>> command =
         () -> call(script, "RELEASE", name, keys, args, found);
-    // A tool that only releases has no holder to mislead, and its first connection to a cluster
-    // node would look like a reconnect.
+    // Skip the reconnect check for a tool that only releases. It holds no lease, and its first
+    // connection to a cluster node would look like a reconnect.
     return hasRequestedLease
         ? LeaseResends.send(transport, keys[0], name, command, Boolean::booleanValue)
         : command.get();

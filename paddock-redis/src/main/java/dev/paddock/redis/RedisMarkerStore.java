@@ -80,7 +80,7 @@ final class RedisMarkerStore implements MarkerStore {
   }
 
   private static TagLog log(Marker marker, long from, String entries) {
-    // A log that was lost is short, or padded with zero bytes by the next append.
+    // An evicted log is too short, or a later append has padded it with zero bytes.
     boolean complete =
         entries.length() == (marker.logLength() - from) * LOG_ENTRY
             && entries.chars().allMatch(HexFormat::isHexDigit);
@@ -91,7 +91,7 @@ final class RedisMarkerStore implements MarkerStore {
     return new TagLog(marker.version(), marker.logLength(), complete, hashes);
   }
 
-  /** The marker's key with the hash tag of its slot, in front if stray braces would hide it. */
+  /** Returns the marker's key plus its slot's hash tag, which goes first if braces interfere. */
   private static byte[] logKey(byte[] marker) {
     byte[] inFront = ValueForm.NATIVE.leaseKey(marker);
     String name = new String(inFront, ISO_8859_1);

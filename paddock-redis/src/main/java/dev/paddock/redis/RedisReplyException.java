@@ -4,11 +4,11 @@
  */
 package dev.paddock.redis;
 
-/** The server answered with an error. */
+/** An error reply from a Redis server. */
 public final class RedisReplyException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** What follows are the arguments of a command that the server does not know: the user's data. */
+  /** In an "unknown command" error, this text precedes the arguments, which are user data. */
   private static final String ARGUMENTS = ", with args beginning with";
 
   /**

@@ -26,18 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RedisTransport {
 
-  /**
-   * Sends GET.
-   *
-   * @param key the key
-   * @return the value; null if there is none
-   */
+  /** Sends GET. The result is null if the key does not exist. */
   CompletionStage<byte @Nullable []> get(byte[] key);
 
   /**
-   * Reads several keys, with MGET where possible. On a cluster, that takes one MGET for each slot.
-   * If a key has another Redis type, MGET returns null for it, whereas GET may reply with an error.
-   * The default calls {@link #get} for each key.
+   * Reads several keys, with MGET where possible. On a cluster, that takes one MGET for each slot,
+   * which is nearly one for each key unless the keys share a hash tag. If a key has another Redis
+   * type, MGET returns null for it, whereas GET may reply with an error. The default calls {@link
+   * #get} for each key.
    *
    * @return one stage for each key, in the same order, with null for a missing value
    */
@@ -113,12 +109,7 @@ public interface RedisTransport {
    */
   CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args);
 
-  /**
-   * Sends TIME to the server that has the key.
-   *
-   * @param key the key
-   * @return microseconds since 1970
-   */
+  /** Sends TIME to the server that has the key, and returns microseconds since the epoch. */
   CompletionStage<Long> timeMicros(byte[] key);
 
   /**
@@ -134,7 +125,6 @@ public interface RedisTransport {
    * Part of a large reply counts as progress. A command does not time out while it is queued behind
    * others that are making progress.
    *
-   * @param key the key
    * @return nanoseconds; by default {@link Long#MAX_VALUE}, so that each command is timed on its
    *     own
    */

@@ -25,35 +25,31 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt to acquire a lease by a majority of the servers. */
+/** One attempt to acquire a lease on a majority of the servers. */
 final class RedlockAcquire {
   /*
-   *   VOTING ----------------------------------------> GRANTED    a majority votes, all with one token
-   *     | a majority votes, with different tokens         ^
-   *     v                                                 | a majority says OK
-   *   COMMITTING(T = the greatest token) ----------------/
-   *     |   ^ some are behind: again with the greatest that they name
-   *     |   |
-   *     v---/            no majority any more, in either state
-   *   REFUSED            another owner has a majority       \
-   *   SPLIT              nobody has one; see RedlockSplit    > released on every server that may hold it
-   *   FAILED             too few servers voted              /
+   * The attempt first asks every server for a vote, which carries a token. If a majority votes with
+   * the same token, the lease is granted. If the tokens differ, the attempt commits the greatest
+   * one, and needs an OK from a majority. A server that voted a greater token answers BEHIND, and
+   * the commit is repeated with that token.
    *
-   * Tokens. Take two attempts A and B that were granted, and a server n that is in the majorities of
-   * both (of votes, if one round was enough, else of OKs). On n a lease has one owner at a time, so one
-   * of them, say A, had its vote or OK there first, and B's vote came after A's lease there had gone.
-   * By then n's counter was A's token or more, so B's vote on n was greater; and B's token is no less
-   * than that vote: it is the same, or it was committed, which n refuses below its own vote (BEHIND).
-   * So tokens differ, and if A had returned before B began, A's is the smaller one: n can't have had B
-   * first. That takes no clock, but that n remembers its counter, which is what E is about: a vote or
-   * an OK of a server that does not remember is AMNESIA.
+   * Without a majority, the lease is released on every server that may hold it. The attempt is
+   * refused if another owner has a majority, is split if no owner has one (see RedlockSplit), and
+   * fails if too few servers voted.
    *
-   * BEHIND can only come from a server whose vote was not in when T was chosen: T is the greatest of
-   * those that were. COMMIT goes to such servers too, behind their ACQUIRE on the same connection, but
-   * nobody waits for them: a slow server costs an attempt its time-out once, as long as it may still
-   * decide the vote.
+   * Why tokens increase: take two granted attempts A and B, and a server n in both their final
+   * majorities. A lease on n has one owner at a time, so say A came first, and n voted for B after
+   * A's lease was gone. By then n's counter was at least A's token, so its vote for B was greater.
+   * B's token is at least that vote, because n refuses to commit a lower one. So the tokens differ.
+   * If A returned before B began, n cannot have seen B first, so A's token is the smaller. This
+   * needs no clock, but n must remember its counter. The epoch key detects a server that has lost
+   * its data, and such a server answers AMNESIA.
    *
-   * Validity is counted by the engine, from before the first request.
+   * Only a server whose vote was still pending when the token was chosen can answer BEHIND. Such
+   * servers get the COMMIT too, behind their ACQUIRE, but the attempt does not wait for them. So a
+   * slow server costs at most one timeout, and only while its vote could be decisive.
+   *
+   * The engine measures the lease's validity from before the first request.
    */
   private static final LeaseReply CONTESTED =
       new LeaseReply(LeaseReply.Status.HELD, 0, 0, false, true);
@@ -108,8 +104,6 @@ final class RedlockAcquire {
     return attempt.result;
   }
 
-  // ---- the votes
-
   private void vote() {
     Round<Vote> round =
         new Round<>(
@@ -137,7 +131,7 @@ final class RedlockAcquire {
 
   private CompletionStage<Vote> ask(RedlockServer server) {
     CompletableFuture<Vote> vote = new CompletableFuture<>();
-    // What comes later than the server's own time-out is not counted, so it need not be voted.
+    // A vote after the timeout would not count, so the server need not grant it.
     long validForMillis =
         Math.min(
             request.validForMillis(),
@@ -174,7 +168,7 @@ final class RedlockAcquire {
               if (error != null) {
                 result.completeExceptionally(error);
               } else if (vote.status() == VoteStatus.TOO_LATE && again && left > 0) {
-                // The estimate of the server's clock may have been wrong; the answer has mended it.
+                // Retry once: this reply has corrected the estimate of the server's clock.
                 ask(server, left, false, result);
               } else {
                 result.complete(vote);
@@ -274,8 +268,6 @@ final class RedlockAcquire {
     return false;
   }
 
-  // ---- the commit
-
   private void commit(long token) {
     Arrays.fill(commits, null);
     Arrays.fill(commitAnswered, false);
@@ -334,7 +326,7 @@ final class RedlockAcquire {
     for (int i = 0; i < group.size(); i++) {
       Commit commit = commits[i];
       if (commit == null) {
-        // Those that have not even voted yet are not waited for.
+        // Do not wait for servers that have not voted yet.
         awaited += isGranted(i) && !commitAnswered[i] ? 1 : 0;
         continue;
       }
@@ -356,7 +348,7 @@ final class RedlockAcquire {
           && commitDeadlineNanos - group.environment().nanoTime() > 0) {
         commit(greatest);
       } else if (ok + behind + lost >= group.majority()) {
-        // Its votes have expired, which does not show that anybody else has the lock.
+        // This attempt's votes have expired, which does not mean that another owner has the lock.
         giveBack();
         result.complete(CONTESTED);
       } else {
@@ -364,8 +356,6 @@ final class RedlockAcquire {
       }
     }
   }
-
-  // ---- the end
 
   private void end() {
     over = true;
@@ -401,7 +391,7 @@ final class RedlockAcquire {
         .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED));
   }
 
-  /** A refusal that says when a majority will be free, unless the holder extends. */
+  /** Builds a refusal with the time until a majority is free, unless the holder extends. */
   private LeaseReply held() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {
@@ -458,7 +448,7 @@ final class RedlockAcquire {
             mayHold));
   }
 
-  /** Releases wherever it may be held; false if that is nowhere. */
+  /** Releases the lease on every server that may hold it. Returns false if there is none. */
   private boolean giveBack() {
     end();
     List<RedlockServer> mayHold = mayHold();
@@ -471,7 +461,7 @@ final class RedlockAcquire {
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];
       StoreException failure = failures[server.index()];
-      // A script that answered anything else has not made it the owner's.
+      // Any reply other than GRANTED means that the server does not hold this owner's lease.
       boolean not =
           vote != null
               ? vote.status() != VoteStatus.GRANTED

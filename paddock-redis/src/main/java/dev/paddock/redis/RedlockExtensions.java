@@ -97,7 +97,7 @@ final class RedlockExtensions {
     restoring.remove(owner);
   }
 
-  /** Sets the TTL on a majority; lost only if a majority says so. */
+  /** One attempt to set the TTL on a majority. The lease is lost only if a majority lacks it. */
   private final class Extending implements Round.Taker<Copy> {
     private final String operation;
     private final String name;
@@ -137,7 +137,7 @@ final class RedlockExtensions {
       return result;
     }
 
-    /** Best effort: the next extension tries again. */
+    /** Recreates the lease on a server that lacks it. If this fails, the next extension retries. */
     private void restore(RedlockServer server) {
       byte[] key = RedlockKeys.of(name)[0];
       byte[][] args = {

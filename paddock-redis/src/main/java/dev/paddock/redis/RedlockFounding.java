@@ -24,16 +24,15 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Bootstraps a group: lets servers vote that have nobody to learn from. */
+/** Bootstraps a Redlock group that has no voting majority from which to restore its servers. */
 final class RedlockFounding {
   /*
-   * MEMORY_LOST: each server that answers is asked, again and again, until all leases are over that
-   * it may have forgotten. Then the counters of all are collected, and each is raised to the greatest
-   * of them and of the servers' clocks in microseconds: tokens began at such a clock, and grow more
-   * slowly than it. NEW_SERVERS is the same without waiting, for all servers and only if none of them
-   * has a counter.
+   * MEMORY_LOST polls each reachable server until every lease that it may have forgotten has
+   * expired. It then raises each counter to the maximum over all servers, and at least to the
+   * latest server time in microseconds. Tokens start from that clock and grow more slowly than it.
+   * NEW_SERVERS skips the wait, but requires that all servers answer and that none has a counter.
    *
-   * When a majority votes, there is nothing to do: those readmit the others.
+   * If a majority already votes, nothing is done, because the others are readmitted automatically.
    */
   private static final long ASK_AGAIN_MILLIS_MAX = 5_000;
 
@@ -71,11 +70,11 @@ final class RedlockFounding {
         });
   }
 
-  /** Asks several servers; those that do not answer are not in the result. */
+  /** Sends a request to several servers. The result omits those that fail or time out. */
   private <T> CompletionStage<Map<RedlockServer, T>> ask(
       List<RedlockServer> servers, Function<RedlockServer, CompletionStage<T>> question) {
     CompletableFuture<Map<RedlockServer, T>> all = new CompletableFuture<>();
-    // In the order of the servers, so that the same replies are followed by the same commands.
+    // Sorted by server, so that the commands that follow are deterministic.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
     int[] answers = new int[1];
     Serial turns = new Serial(RedlockGroup::taskFailed);

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The servers of a Redlock and what its operations have in common. */
+/** The servers of a Redlock, with the settings and requests that its operations share. */
 final class RedlockGroup {
   static final int SERVERS_MIN = 3;
   static final int SERVERS_MAX = 31;
@@ -84,7 +84,7 @@ final class RedlockGroup {
     return environment;
   }
 
-  /** How long one server may take for one request. */
+  /** Returns the timeout of one request to one server. */
   long timeoutNanos() {
     return timeoutNanos;
   }
@@ -105,7 +105,7 @@ final class RedlockGroup {
     return environment.randomUnit();
   }
 
-  /** Runs a task later, unless everything is about to end. */
+  /** Schedules a task. Returns null if the environment is closed. */
   Environment.@Nullable Timer schedule(Runnable task, long delayNanos) {
     try {
       return environment.schedule(task, delayNanos);
@@ -114,14 +114,13 @@ final class RedlockGroup {
     }
   }
 
-  /** Names all servers. */
   String addresses() {
     return servers.stream().map(RedlockServer::toString).collect(Collectors.joining(","));
   }
 
   /**
-   * Meets a server: learns its time, its run and its standing, and whether it is fit to vote; see
-   * {@link RedlockServer#fault}.
+   * Reads a server's time, run ID and voting status, and records any misconfiguration as its {@link
+   * RedlockServer#fault}.
    */
   CompletionStage<Status> meet(RedlockServer server) {
     return server
@@ -180,7 +179,7 @@ final class RedlockGroup {
   }
 
   CompletionStage<RedlockReplies.Readmit> readmit(RedlockServer server, byte[]... more) {
-    // One per cent and a little for clocks that run at different rates.
+    // Add 1% and 2 ms for clock drift.
     long away = leaseMillisMax + leaseMillisMax / 100 + 2;
     byte[][] args = new byte[2 + more.length][];
     args[0] = fingerprint;
@@ -215,7 +214,7 @@ final class RedlockGroup {
         RedlockReplies::inspection);
   }
 
-  /** Puts a deadline on one request to one server; completes in a turn of its own. */
+  /** Applies a timeout to one request to one server. */
   <T> CompletionStage<T> within(long nanos, RedlockServer server, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
     Serial turns = new Serial(RedlockGroup::taskFailed);
@@ -248,7 +247,7 @@ final class RedlockGroup {
     return Failures.closed(operation, "the lease " + name);
   }
 
-  /** Ends all connections. Tells whether this was the first call. */
+  /** Closes all connections. Returns false if they were already closed. */
   boolean close() {
     if (!closed.compareAndSet(false, true)) {
       return false;

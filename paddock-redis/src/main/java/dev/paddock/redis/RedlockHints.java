@@ -16,10 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hints from all servers, passed on once for each release: when a majority has sent one, or a few
- * milliseconds after the first if fewer do (those on which nobody had said that he waits send
- * none). Waiters of several processes get the same hint at the same moment, so each is passed on
- * after a short random pause: those who ask at the same time take the votes from each other.
+ * Merges the release notifications of all servers into one per release. It fires when a majority
+ * has sent one. Servers with no registered waiter send none, so it also fires shortly after the
+ * first. A random delay keeps the waiting processes from asking together and splitting the vote.
  */
 final class RedlockHints implements HintSubscription {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -31,7 +30,7 @@ final class RedlockHints implements HintSubscription {
   private final List<HintSubscription> subscriptions = new ArrayList<>();
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
-  // In turns only: how many hints each server has sent, and how many were passed on.
+  // Used only in serialized tasks: the notifications from each server, and the number forwarded.
   private final long[] counts;
   private long passedOn;
   private Environment.@Nullable Timer timer;
@@ -87,7 +86,7 @@ final class RedlockHints implements HintSubscription {
     }
     counts[server]++;
     if (counts[server] <= passedOn) {
-      // A straggler of a release that was passed on.
+      // A late notification of a release that was already forwarded.
       return;
     }
     long[] sorted = counts.clone();
@@ -114,7 +113,7 @@ final class RedlockHints implements HintSubscription {
       return;
     }
     passedOn = Arrays.stream(counts).max().orElse(0);
-    // Servers that sent none of those that are passed on must not lag behind for ever.
+    // Advance the counts of servers that missed releases, or they would lag forever.
     for (int i = 0; i < counts.length; i++) {
       counts[i] = Math.max(counts[i], passedOn - 1);
     }

@@ -21,34 +21,33 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Looks after the servers of a group: meets those that come back, and readmits them to votes. */
+/** Monitors the servers of a Redlock, and lets restarted ones vote again once that is safe. */
 final class RedlockKeeper {
   /*
-   * Each server is looked at once in a while, at once when one of its answers says AMNESIA, and again
-   * when it may be readmitted. Any number of clients do that at the same time: each step is one script
-   * that checks what it relies on (the run, the time, the standing) on the server itself.
+   * Each server is checked periodically, when it answers AMNESIA, and when its waiting time ends.
+   * Many clients can do this concurrently, because each step is one script that verifies the run
+   * ID, the time and the voting status on the server.
    *
    * To readmit a server X:
+   *   1. ASK X for its run ID, and for when all leases that it may have forgotten will expire.
+   *   2. Collect the counters from a majority of all servers. These must vote, and exclude X.
+   *   3. REPAIR X if its run ID is unchanged. This raises its counters, and X votes again.
    *
-   *   1. ASK X. It names its run, and says when all leases are over that X may have forgotten.
-   *   2. Collect the counters of a majority of all servers, X not among them, which all vote.
-   *   3. REPAIR X, if it is still the same run: raises X's counters to that, then X votes.
+   * Why a majority is enough: take a granted token T that X has forgotten. The voting servers whose
+   * counter is below T are always a minority. That was so when T was granted, and a server only
+   * starts voting with the counters of a majority, at least one of which remembers T. So the
+   * counters collected for X cover T too. T was granted before they were collected, because X has
+   * not voted since its restart.
    *
-   * Why the collection is enough: take a token T that a majority of servers remembers, and X forgot.
-   * At each moment those voting servers whose counter is below T are fewer than a majority: they were
-   * when T was granted, and a server begins to vote only with a collection from a majority, which has
-   * one among it that remembers T. So the collection for X has one too. And T was granted before X's
-   * run began, so before the collection, since without E nobody has had a vote of this run of X.
-   *
-   * If fewer than a majority vote, nobody can be readmitted: some token may be forgotten everywhere.
-   * Then people have to bootstrap the group.
+   * If no majority votes, a token may be forgotten everywhere, so no server can be readmitted. An
+   * operator must then bootstrap the group.
    */
   private static final long LOOK_MILLIS = 10_000;
   private static final long LOOK_MILLIS_MIN = 500;
   private static final long RETRY_MILLIS = 1_000;
   private static final long NOTICED_MILLIS = 100;
 
-  // A server tells its uptime in whole seconds: what it says is left stays the same for up to one.
+  // Uptime is reported in whole seconds, so the remaining wait may not change for a second.
   private static final long WAITING_MILLIS = 250;
 
   private final RedlockGroup group;
@@ -63,12 +62,12 @@ final class RedlockKeeper {
     }
   }
 
-  /** Begins; the servers have been met, or tried, just before. */
+  /** Starts the periodic checks, after the store has tried to contact every server. */
   void start() {
     watches.forEach(watch -> watch.turns.execute(() -> watch.schedule(0)));
   }
 
-  /** A server has said that it may not vote. */
+  /** Triggers an early check of a server that has reported the loss of its data. */
   void noticed(RedlockServer server) {
     watches.get(server.index()).noticed();
   }
@@ -77,13 +76,13 @@ final class RedlockKeeper {
     watches.forEach(watch -> watch.turns.execute(watch::cancel));
   }
 
-  /** One server. Its fields change in turns only. */
+  /** Monitors one server. Only serialized tasks change its fields. */
   private final class Watch {
     final Serial turns = new Serial(RedlockGroup::taskFailed);
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
     private boolean looking;
-    // Whether the server has said when it may be readmitted, so that asking before is for nothing.
+    // Whether the server is waiting for old leases to expire, so that an early check is useless.
     private boolean waiting;
     private long lookedNanos = group.environment().nanoTime();
 
@@ -128,7 +127,7 @@ final class RedlockKeeper {
       looking = true;
       waiting = false;
       lookedNanos = group.environment().nanoTime();
-      // Meeting, asking, collecting and repairing, one after the other.
+      // Allow one timeout for each step: read the status, ask, collect and repair.
       group
           .within(4 * group.timeoutNanos(), server, group.meet(server).thenCompose(this::afterMet))
           .whenComplete(
@@ -144,7 +143,7 @@ final class RedlockKeeper {
       return millis + (long) (millis / 4.0 * group.randomUnit());
     }
 
-    /** Returns when to look next, in milliseconds. */
+    /** Readmits the server if necessary, and returns the milliseconds until the next check. */
     private CompletionStage<Long> afterMet(Status status) {
       if (status.standing() != Standing.AMNESIA || server.fault() != null) {
         return CompletableFuture.completedFuture(lookMillis);
@@ -188,7 +187,7 @@ final class RedlockKeeper {
     return all.toArray(new byte[0][]);
   }
 
-  /** The greatest counters of a majority of servers that vote. */
+  /** Collects the greatest value of each counter from a majority of voting servers. */
   private final class Collection {
     private final RedlockServer without;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
@@ -222,7 +221,7 @@ final class RedlockKeeper {
                   merge(greatest, counters.all());
                 }
                 if (voting >= group.majority()) {
-                  // A copy, and in an order of its own: that of Map.copyOf differs from JVM to JVM.
+                  // Use a sorted copy, because the order of Map.copyOf differs between JVMs.
                   result.complete(new TreeMap<>(greatest));
                 } else if (answers == others.size()) {
                   result.completeExceptionally(

@@ -15,7 +15,7 @@ import java.util.List;
 /**
  * The keys of Redlock on each of its servers: {@code pdk:{redlock}:l:<name>} for a lease, {@code
  * pdk:{redlock}:c} for the counters of 1024 buckets, {@code pdk:{redlock}:e} for the epoch. They
- * are none of the keys of leases on a single primary, so that a server may serve both.
+ * differ from the keys of single-primary locks, so one server can hold both kinds.
  */
 final class RedlockKeys {
   static final int BUCKETS = 1024;
@@ -26,17 +26,17 @@ final class RedlockKeys {
 
   private RedlockKeys() {}
 
-  /** Returns lease, counters and epoch. */
+  /** Returns the keys of the lease, the counters and the epoch. */
   static byte[][] of(String name) {
     return new byte[][] {(LEASE + name).getBytes(UTF_8), COUNTERS.clone(), EPOCH.clone()};
   }
 
-  /** Returns the keys of a script that concerns no lease. */
+  /** Returns the keys for a script that works on the server's state instead of a lease. */
   static byte[][] ofServer() {
     return new byte[][] {EPOCH.clone(), COUNTERS.clone(), EPOCH.clone()};
   }
 
-  /** Returns the bucket of a name, as a field of the counters. */
+  /** Returns the field of the counter hash that a lock name maps to. */
   static byte[] bucket(String name) {
     return bucket(SlotTags.hash(name.getBytes(UTF_8)) % BUCKETS);
   }
@@ -45,12 +45,7 @@ final class RedlockKeys {
     return Integer.toString(number).getBytes(US_ASCII);
   }
 
-  /**
-   * Returns what all clients of a group must agree on.
-   *
-   * @param addresses the servers, in any order
-   * @param leaseMillisMax the longest lease
-   */
+  /** Hashes the settings on which all clients must agree. The order of addresses is irrelevant. */
   static byte[] fingerprint(List<String> addresses, long leaseMillisMax) {
     String text = String.join("\n", addresses.stream().sorted().toList()) + "\n" + leaseMillisMax;
     try {

@@ -74,7 +74,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
   private static final Duration LEASE_TIME_LIMIT = Duration.ofDays(1);
 
-  /** So that the store's own message arrives, not the engine's that there was none. */
+  /** Extra time, so that callers get the store's detailed error instead of the engine's timeout. */
   private static final Duration PATIENCE_MORE = Duration.ofMillis(50);
 
   private final RedlockGroup group;
@@ -95,8 +95,6 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * @param nodes 3 to 31 independent servers; they are closed with the store, or if opening fails
    * @param leaseTimeMax the longest lease, 10 ms to 1 day; it must be the same in all clients
    * @param environment supplies clocks, timers and randomness; it is not closed
-   * @param options the timeouts
-   * @return the store
    * @throws IllegalArgumentException if the number of servers or the longest lease is out of range,
    *     or a server name occurs twice
    * @throws StoreException if no majority answers in time, or if a server is listed under two
@@ -125,7 +123,6 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * @param nodes 3 to 31 independent servers; they are closed with the store, or if opening fails
    * @param leaseTimeMax the longest lease, 10 ms to 1 day; it must be the same in all clients
    * @param environment supplies clocks, timers and randomness; it is not closed
-   * @param options the timeouts
    * @return the store, or a stage that fails with the {@link StoreException} that {@link #open}
    *     would throw
    * @throws IllegalArgumentException for the same reasons as {@link #open}
@@ -154,8 +151,6 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * @param leaseTimeMax the longest lease of the group, 10 ms to 1 day; with any other value, the
    *     servers are reported as members of another group
    * @param environment supplies clocks, timers and randomness; it is not closed
-   * @param options the timeouts
-   * @return the store
    * @throws IllegalArgumentException for the same reasons as {@link #open}
    * @throws PaddockInterruptedException if the thread is interrupted while it waits; its flag stays
    *     set
@@ -173,7 +168,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
           group
               .within(nanos, server, group.meet(server))
               .toCompletableFuture()
-              // What did not answer is asked once more by each operation, which says why.
+              // Ignore an unreachable server here. Later operations report it.
               .exceptionally(unreached -> null);
     }
     CompletableFuture<RedlockLeaseStore> opening =
@@ -194,7 +189,6 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * @param leaseTimeMax as for {@link #open}
    * @param occasion the reason, which decides whether earlier leases must expire first
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @throws IllegalArgumentException for the same reasons as {@link #open}
    * @throws StoreException if bootstrapping fails; the message says what to do, and it is safe to
    *     try again
@@ -225,7 +219,6 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
    * @param leaseTimeMax as for {@link #open}
    * @param occasion the reason, which decides whether earlier leases must expire first
    * @param environment supplies clocks and timers; it is not closed
-   * @param options the timeouts
    * @return the number of servers that vote now, or a stage that fails with a {@link
    *     StoreException}
    * @throws IllegalArgumentException for the same reasons as {@link #open}
@@ -275,7 +268,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Consumer<T> closing) {
     PaddockException why;
     try {
-      // The stage has a time-out of its own, whose message says more.
+      // Wait a little longer than the stage's own timeout, which has a better message.
       return stage.get(patience.plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       Throwable cause = Completions.unwrapAll(e);
@@ -323,7 +316,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : RedlockAcquire.start(group, keeper, leftovers, request);
   }
 
-  /** A longer one could outlive a restarted server's absence. */
+  /** Rejects a lease that could outlast the time for which a restarted server does not vote. */
   private void checkLength(long leaseMillis) {
     if (leaseMillis < 1 || leaseMillis > group.leaseMillisMax()) {
       throw new IllegalArgumentException(
@@ -379,7 +372,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
         : new Inspecting(name).start();
   }
 
-  /** Asks all, and waits for each. */
+  /** Collects a lock's state from every server. */
   private final class Inspecting implements Round.Taker<Inspection> {
     private final String name;
     private final Serial turns = new Serial(RedlockGroup::taskFailed);
@@ -454,7 +447,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Map<String, Integer> owners = new HashMap<>();
       int heard = 0;
       for (LeaseInspection.Node node : all) {
-        // One that has lost its memory does not know what it granted.
+        // A server that has lost its data does not know what it granted.
         heard += node.error() == null ? 1 : 0;
         if (node.owner() != null) {
           owners.merge(node.owner(), 1, Integer::sum);

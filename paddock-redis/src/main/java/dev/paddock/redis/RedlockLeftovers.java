@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Releases, in the background, what may be left of a lease on servers that did not answer: again
- * until they answer, or until it has run out there by itself.
+ * Releases leases in the background on servers that may still hold them. It retries until the
+ * server answers or the lease has expired.
  */
 final class RedlockLeftovers {
   private static final int PENDING_MAX = 256;
@@ -18,7 +18,7 @@ final class RedlockLeftovers {
   private static final long PAUSE_MILLIS_MAX = 1_000;
 
   private final RedlockGroup group;
-  // Until when. One chain of releases each, however often the engine asks for the same.
+  // The deadline of each pending release. Repeated requests share one retry loop.
   private final ConcurrentHashMap<Leftover, Long> pending = new ConcurrentHashMap<>();
 
   private record Leftover(RedlockServer server, String name, String owner) {}
@@ -28,10 +28,9 @@ final class RedlockLeftovers {
   }
 
   /**
-   * Releases on some servers, the first time at once; where that is under way already, it goes on
-   * for as long as is asked.
+   * Starts releasing a lease on the given servers, or extends the retries that are in progress.
    *
-   * @param forMillis how long something may be left
+   * @param forMillis how long the lease may still exist
    */
   void release(Collection<RedlockServer> servers, String name, String owner, long forMillis) {
     long untilNanos = group.environment().nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
@@ -42,7 +41,7 @@ final class RedlockLeftovers {
               leftover, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
       if (before == null) {
         if (pending.size() >= PENDING_MAX) {
-          // It runs out by itself. So many mean a server that is gone, or a store under a storm.
+          // A server is down or the store is overloaded. Try once, since the lease expires anyway.
           RedlockRelease.send(server, name, owner);
         } else {
           pending.put(leftover, untilNanos);

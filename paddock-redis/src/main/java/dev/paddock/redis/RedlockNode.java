@@ -14,7 +14,7 @@ import static java.util.Objects.requireNonNull;
  * @param transport the connection; the store owns and closes it
  */
 public record RedlockNode(String address, RedisTransport transport) {
-  /** Checks the values. */
+  /** Rejects null components. */
   public RedlockNode {
     requireNonNull(address, "address");
     requireNonNull(transport, "transport");

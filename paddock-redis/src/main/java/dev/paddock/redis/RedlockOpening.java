@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Meets the servers of a group. Waits for all of them, but for those that are slow or gone no
- * longer than a command time-out once a majority has been met.
+ * Checks the servers of a Redlock at startup. If a majority has answered, it waits for the others
+ * only until one command timeout has passed.
  */
 final class RedlockOpening implements Round.Taker<Status> {
   private final RedlockGroup group;
@@ -37,10 +37,10 @@ final class RedlockOpening implements Round.Taker<Status> {
   }
 
   /**
-   * Prepares.
+   * Creates the check.
    *
-   * @param strict whether a member of another group is refused
-   * @param patient whether all servers are waited for until the end of the time-out
+   * @param strict whether to fail if a server belongs to another group
+   * @param patient whether to wait the full timeout for every server
    */
   RedlockOpening(RedlockGroup group, Duration timeout, boolean strict, boolean patient) {
     this.group = group;
@@ -49,7 +49,7 @@ final class RedlockOpening implements Round.Taker<Status> {
     this.patient = patient;
   }
 
-  /** Returns the servers that answered, a majority at least; closes the group if that fails. */
+  /** Returns the servers that answered. Without a majority, it fails and closes the group. */
   CompletionStage<List<RedlockServer>> start() {
     Round<Status> round =
         new Round<>(

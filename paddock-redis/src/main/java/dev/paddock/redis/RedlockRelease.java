@@ -15,10 +15,9 @@ import org.jspecify.annotations.Nullable;
 /** Releases a lease on all servers. */
 final class RedlockRelease implements Round.Taker<Boolean> {
   /*
-   * True once a majority has released it: it was this owner's, and is free on a majority. False once
-   * a majority says that it is not this owner's: then it can't have been held. Neither, when all have
-   * answered or had their time: unknown. Those that did not answer are asked again in the background
-   * in any case.
+   * The result is true once a majority has released the lease, and false once a majority reports
+   * that this owner does not hold it. Without either majority, the outcome is unknown. In every
+   * case, the release is retried in the background on the servers that did not answer.
    */
   private final RedlockGroup group;
   private final RedlockLeftovers leftovers;

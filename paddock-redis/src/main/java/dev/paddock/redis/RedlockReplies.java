@@ -10,11 +10,11 @@ import dev.paddock.redis.Replies.Undecodable;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decodes what the scripts of Redlock answer. */
+/** Decodes the replies of the Redlock scripts. */
 final class RedlockReplies {
   private RedlockReplies() {}
 
-  /** Whether a server votes. */
+  /** Whether a server votes, has lost its data (AMNESIA) or belongs to another group (FOREIGN). */
   enum Standing {
     VOTING,
     AMNESIA,
@@ -29,7 +29,7 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  /** A server's vote; token if granted, what is left and of whom if held. */
+  /** A server's vote. GRANTED has a token, and HELD has the remaining time and the owner. */
   record Vote(VoteStatus status, long token, long leftMillis, String owner) {}
 
   static Vote vote(List<byte[]> reply) throws Undecodable {
@@ -50,7 +50,7 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  /** What became of a commit; the token is the lease's there if OK or behind. */
+  /** The result of a commit. OK and BEHIND carry the token of the lease on that server. */
   record Commit(CommitStatus status, long token) {}
 
   static Commit commit(List<byte[]> reply) throws Undecodable {
@@ -58,7 +58,7 @@ final class RedlockReplies {
     return new Commit(LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
   }
 
-  /** What a server knows of a lease, and whether it votes. */
+  /** The state of a lock on one server, and whether that server votes. */
   record Inspection(LeaseReplies.Inspection lease, Standing standing) {}
 
   static Inspection inspection(List<byte[]> reply) throws Undecodable {
@@ -68,7 +68,7 @@ final class RedlockReplies {
         LeaseReplies.status(reply.subList(6, 7), Standing.class));
   }
 
-  /** What has to be known before a server's votes count; empty where it does not say. */
+  /** The facts that decide whether a server's votes count. Unreported ones are empty. */
   record Status(Standing standing, String runId, String mode, String evictionPolicy) {}
 
   static Status status(List<byte[]> reply) throws Undecodable {
@@ -77,10 +77,9 @@ final class RedlockReplies {
         LeaseReplies.status(reply, Standing.class), text(reply, 2), text(reply, 3), text(reply, 4));
   }
 
-  /** A bucket's counter. */
   record Counter(String bucket, long token) {}
 
-  /** All counters of a server. */
+  /** The token counters of one server. */
   record Counters(Standing standing, long nowMillis, String runId, List<Counter> all) {}
 
   static Counters counters(List<byte[]> reply) throws Undecodable {
@@ -90,7 +89,7 @@ final class RedlockReplies {
     List<Counter> all = new ArrayList<>();
     for (int i = 3; i < reply.size(); i += 2) {
       String digits = text(reply, i + 1);
-      // What is no counter counts as none in the scripts as well.
+      // Ignore a malformed counter, as the scripts do.
       if (isToken(digits)) {
         all.add(new Counter(text(reply, i), Long.parseLong(digits)));
       }
@@ -102,7 +101,7 @@ final class RedlockReplies {
         all);
   }
 
-  /** Up to 19 digits, and a long. */
+  /** Returns whether the text is a decimal number that safely fits in a long. */
   private static boolean isToken(String digits) {
     if (digits.isEmpty()
         || digits.length() > 19
@@ -125,7 +124,7 @@ final class RedlockReplies {
     FOREIGN
   }
 
-  /** How far a server's readmission is. */
+  /** The progress of a server's readmission. */
   record Readmit(ReadmitStatus status, String runId, long waitMillis) {}
 
   static Readmit readmit(List<byte[]> reply) throws Undecodable {

@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The scripts of Redlock that are not those of every lease. */
+/** The Lua scripts that only Redlock uses. */
 enum RedlockScript {
   REDLOCK_ACQUIRE(true),
   REDLOCK_COMMIT(true),
@@ -18,7 +18,7 @@ enum RedlockScript {
   REDLOCK_COUNTERS(false),
   REDLOCK_READMIT(false);
 
-  // Nobody changes it once it is made.
+  // ScriptText is effectively immutable.
   @SuppressWarnings("ImmutableEnumChecker")
   private final ScriptText text;
 

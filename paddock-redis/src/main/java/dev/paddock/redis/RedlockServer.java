@@ -11,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** One of the servers of a group, as this process knows it. */
+/** One Redlock server, with its connection and last known status. */
 final class RedlockServer {
   private static final byte[] NO_KEY = {};
 
@@ -24,7 +24,7 @@ final class RedlockServer {
   private volatile @Nullable String fault;
   private volatile boolean foreign;
 
-  /** What there is once the server has told its time. */
+  /** The state that exists once the server has reported its time. */
   private record Contact(ServerClocks clocks, ScriptCaller scripts) {}
 
   RedlockServer(int index, RedlockNode node, Environment environment) {
@@ -34,7 +34,7 @@ final class RedlockServer {
     this.environment = environment;
   }
 
-  /** Its place in the configuration. */
+  /** Returns the server's position in the configured list. */
   int index() {
     return index;
   }
@@ -43,12 +43,12 @@ final class RedlockServer {
     return transport;
   }
 
-  /** The script argument that says how this server publishes notifications. */
+  /** Returns the script argument that selects PUBLISH or SPUBLISH. */
   byte[] channels() {
     return new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
-  /** The run that was met last; null before. */
+  /** Returns the last run ID that the server reported, or null before the first check. */
   @Nullable String runId() {
     return runId;
   }
@@ -57,12 +57,12 @@ final class RedlockServer {
     runId = run;
   }
 
-  /** Why what it says does not count, though it answers; null if it does. */
+  /** Returns the misconfiguration that disqualifies the server's votes, or null. */
   @Nullable String fault() {
     return fault;
   }
 
-  /** Whether the fault is that it is a member of another group. */
+  /** Returns whether the server is disqualified because it belongs to another group. */
   boolean isForeign() {
     return foreign;
   }
@@ -72,7 +72,7 @@ final class RedlockServer {
     fault = why;
   }
 
-  /** Learns its time, which each other request needs. Completes at once when that is known. */
+  /** Reads the server's time unless it is already known. All other requests need it. */
   CompletionStage<Void> greet() {
     if (contact.get() != null) {
       return CompletableFuture.completedFuture(null);
@@ -101,13 +101,13 @@ final class RedlockServer {
         });
   }
 
-  /** Returns the estimate of its clock. */
+  /** Returns the estimated time on the server's clock. */
   long nowMillis(byte[] key) {
     Contact known = contact.get();
     return known == null ? environment.wallMillis() : known.clocks.nowMillis(key);
   }
 
-  /** Asks for something that counts towards a majority. */
+  /** Calls a script whose reply counts toward a majority. Fails if the server is disqualified. */
   <T> CompletionStage<T> vote(
       ScriptText script,
       String operation,

@@ -17,20 +17,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Ends an attempt in which a majority of the servers voted, but not for any one owner. */
+/**
+ * Ends an attempt in which a majority of the servers voted, but not for any one owner.
+ *
+ * <p>A refusal makes a scheduled job skip its run, so the attempt is refused only if it finds a
+ * holder. Otherwise the reply is HELD with {@code contested} set. Marking granted leases would
+ * distinguish holders from contenders, but would cost every acquire another round trip.
+ */
 final class RedlockSplit {
   /*
-   * The other owners are usually contenders, which give their votes back as this attempt does. Then
-   * the lock is free, and all of them try again: one after the other, in the order of their owners.
+   * The other owners are usually contenders, which release their votes as this attempt does. The
+   * lock is then free, and they retry one at a time, ordered by owner ID.
    *
-   * But an owner may also hold the lock through servers that did not vote now. Such an owner keeps its
-   * votes. So the attempt first gives back its own, and is refused if it still finds that owner
-   * afterwards. This can mistake a slow contender for a holder, but never all contenders: the last one
-   * to give back finds none of those that it met, and tries again. Nor does it refuse a lock that could
-   * be had, because the servers that are left beside such an owner are no majority.
+   * But another owner may really hold the lock, through servers that did not vote this time. Such
+   * an owner keeps its votes. So this attempt releases its own votes first, and is refused if that
+   * owner is still there. A slow contender can be mistaken for a holder, but the last contender to
+   * release finds no others, and retries. An obtainable lock is never refused, because the voting
+   * servers that such an owner leaves free are not a majority.
    *
-   * The engine makes the next attempt, under a new owner. With the same owner, a delayed release of this
-   * attempt could delete a vote of the next.
+   * The engine retries under a new owner ID. With the same ID, a delayed release from this attempt
+   * could delete a vote of the next one.
    */
   private static final long TURN_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -77,7 +83,7 @@ final class RedlockSplit {
         .thenCompose(held -> held ? done(true) : pauseUntil(retryNanos));
   }
 
-  /** A turn is long enough for the releases before it and for one vote. */
+  /** Returns the retry delay, which gives each earlier contender time for releases and a vote. */
   private long pauseNanos(long roundTripNanos) {
     long ahead =
         others.keySet().stream()

@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes what the scripts answer: one bulk string of parts with a space between them. A status,
- * the server's time in seconds and microseconds, and for one of the scripts five more, the last of
- * which is the rest, whatever it holds.
+ * Decodes the replies of cache scripts. A reply is one bulk string of space-separated fields: a
+ * status, the server's time in seconds and microseconds, and any fields that the script adds. The
+ * last field of GET_OR_ACQUIRE is the value, which may contain any bytes.
  */
 final class Replies {
   private static final int STATUS_CHARACTERS = 20;
@@ -30,8 +30,8 @@ final class Replies {
   private static final int MICROS_DIGITS = 6;
 
   /**
-   * Whether something unreadable is stored, and optionally the holder's note and its age, the tally
-   * and the reason for the load.
+   * Matches a field of GET_OR_ACQUIRE: U if the stored value is unreadable, then optionally the
+   * lease holder's note and its age, the tally of load outcomes, and the reason for the load.
    */
   private static final Pattern MARKER =
       Pattern.compile("[U-](?:([0-9]{16})([0-9]{16}))?(?:T([0-9]{16}))?([DXC]?)");
@@ -50,13 +50,13 @@ final class Replies {
     T decode(byte[] status, Replies rest) throws Undecodable;
   }
 
-  /** Takes note of the server's time. */
+  /** Receives the server time of each reply. */
   @FunctionalInterface
   interface Clock {
     void heardMillis(long millis);
   }
 
-  /** A reply that none of the scripts gives. */
+  /** Thrown if a script's reply is malformed. */
   static final class Undecodable extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -65,7 +65,7 @@ final class Replies {
     }
   }
 
-  /** Decodes a reply, and passes on the time that is in it. */
+  /** Decodes a reply and reports its server time to the clock. */
   static <T> T decode(@Nullable List<byte[]> reply, Clock clock, Decoder<T> decoder)
       throws Undecodable {
     if (reply == null || reply.size() != 1 || reply.get(0) == null) {
@@ -201,7 +201,7 @@ final class Replies {
     throw new Undecodable("its status is unknown");
   }
 
-  /** Takes the bytes up to the next space, which is taken too, or to the end. */
+  /** Reads the next field and skips the space after it. */
   private byte[] part(int most, String otherwise) throws Undecodable {
     int from = at;
     int end = from;
@@ -211,7 +211,7 @@ final class Replies {
         throw new Undecodable(otherwise);
       }
     }
-    // Beyond the end if no space follows, so that an empty last part is told from none.
+    // Without a trailing space this passes the end, so a missing field differs from an empty one.
     at = end + 1;
     if (from > bytes.length) {
       throw new Undecodable(otherwise);

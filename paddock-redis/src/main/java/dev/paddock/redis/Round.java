@@ -18,17 +18,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The same request to several servers at once. Each server's answer arrives in a turn, exactly
- * once: its reply, its failure, or that its time is up. What comes after that, or after the end of
- * the round, is told apart.
+ * Sends one request to several servers concurrently. For each server, the listener gets one reply,
+ * failure or timeout. Replies that arrive after a timeout or after the round are reported as late.
  */
 final class Round<T> {
-  /** Takes the answers, in turns. */
+  /** Receives the results of a round, in serialized tasks. */
   interface Taker<T> {
-    /** Takes a server's answer: either a reply or an error. */
+    /** Receives a server's result, which is either a reply or an error. */
     void answered(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
 
-    /** Takes a reply for which nobody waited any more. */
+    /** Receives a reply that arrived after the timeout or the end of the round. */
     default void late(RedlockServer server, T reply) {}
   }
 
@@ -59,7 +58,7 @@ final class Round<T> {
     this.open = new boolean[serversMax];
   }
 
-  /** Sends; in a turn, so that no answer arrives before all requests are on their way. */
+  /** Sends the requests. Must run as a serialized task, so that no reply is handled meanwhile. */
   void start() {
     for (RedlockServer server : servers) {
       open[server.index()] = true;
@@ -67,7 +66,7 @@ final class Round<T> {
     try {
       timer = environment.schedule(() -> turns.execute(this::timeIsUp), Math.max(0, timeoutNanos));
     } catch (RejectedExecutionException e) {
-      // The environment is closing, and the store with it, which ends the connections.
+      // The environment and the store are closing, which fails the requests anyway.
       timer = null;
     }
     for (RedlockServer server : servers) {
@@ -114,7 +113,7 @@ final class Round<T> {
     return !ended && open[server.index()];
   }
 
-  /** Waits for nobody any more. */
+  /** Stops waiting for replies. */
   void end() {
     ended = true;
     Arrays.fill(open, false);

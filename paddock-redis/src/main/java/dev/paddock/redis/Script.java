@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 import java.util.List;
 
-/** The scripts around values, each with the prelude in front, and the rules where it wants them. */
+/** The Lua scripts for cached values. Each includes common.lua and rules.lua. */
 enum Script {
   GET_OR_ACQUIRE,
   FILL,
@@ -19,11 +19,11 @@ enum Script {
   READ_BARRIER,
   PROBE;
 
-  // Nobody changes it once it is made.
+  // ScriptText is effectively immutable.
   @SuppressWarnings("ImmutableEnumChecker")
   private final ScriptText text = ScriptText.withRules(List.of("common"), List.of("rules"), name());
 
-  /** Reads the scripts from the class path, before a thread needs one that must not block. */
+  /** Reads the scripts from the class path now, so that an I/O thread does not have to. */
   static void load() {}
 
   ScriptText text() {

@@ -9,28 +9,25 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import dev.paddock.spi.FillRequest;
 import java.util.Arrays;
 
-/** Arguments of scripts. */
+/** Encodes the arguments of Lua scripts. */
 final class ScriptArguments {
-  /**
-   * More than 30,000 years. A point in time that far away still is below 2<sup>53</sup>, above
-   * which Lua loses digits.
-   */
+  /** Over 30,000 years, yet timestamps stay below 2<sup>53</sup>, where Lua loses precision. */
   static final long MILLIS_MAX = 1_000_000_000_000_000L;
 
   private ScriptArguments() {}
 
-  /** Encodes milliseconds, a span or a point in time; what is longer than any is clamped. */
+  /** Encodes a duration or timestamp in 16 digits, clamped to the supported range. */
   static byte[] millis(long millis) {
     return Digits.decimal(Math.max(0, Math.min(millis, 2 * MILLIS_MAX)), 16);
   }
 
-  /** As {@link #millis}, but as a command takes it: without leading zeros. */
+  /** Encodes like {@link #millis}, but without leading zeros, as Redis commands require. */
   static byte[] plain(long millis) {
     return Long.toString(Math.max(0, Math.min(millis, 2 * MILLIS_MAX))).getBytes(US_ASCII);
   }
 
-  /** Encodes a grant: owner, epoch and seq, as the lease record begins. */
-  @SuppressWarnings("deprecation") // The bytes of ASCII, without an encoder.
+  /** Encodes owner, epoch and sequence number, which are the first fields of a lease record. */
+  @SuppressWarnings("deprecation") // This getBytes copies ASCII without an encoder.
   static byte[] grant(String owner, long epoch, long seq) {
     if (owner.length() != 32) {
       throw new IllegalArgumentException("owner must have 32 hexadecimal digits, is " + owner);
@@ -44,7 +41,7 @@ final class ScriptArguments {
     return grant;
   }
 
-  /** Encodes a lease's note and, unless the epoch is 0, the lease to take over. */
+  /** Encodes the holder's note for waiters and, unless the epoch is 0, the lease to take over. */
   static byte[] note(long note, long epoch, long seq) {
     byte[] text = new byte[epoch == 0 ? 17 : 43];
     text[0] = 'N';
@@ -56,7 +53,7 @@ final class ScriptArguments {
     return text;
   }
 
-  /** Encodes what a fill leaves in place of its lease record, and for how long. */
+  /** Encodes the kind and TTL of the receipt that replaces the lease record after a fill. */
   static byte[] receipt(FillRequest request) {
     char kind =
         switch (request.receipt()) {

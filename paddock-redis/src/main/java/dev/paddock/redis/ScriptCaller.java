@@ -11,10 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls scripts: by their SHA-1, and whole where the server does not know them. Takes note of the
- * server's time in each reply.
- */
+/** Runs scripts with EVALSHA, falls back to EVAL, and records the server time of each reply. */
 final class ScriptCaller {
   private final RedisTransport transport;
   private final Environment environment;
@@ -37,19 +34,13 @@ final class ScriptCaller {
     return reply.subList(0, 1);
   }
 
-  /** Decodes a reply, and passes on the server's time that is in it. */
+  /** Decodes a reply and reports its server time to the clock. */
   @FunctionalInterface
   interface Reading<T> {
     T decode(@Nullable List<byte[]> reply, Replies.Clock clock) throws Replies.Undecodable;
   }
 
-  /**
-   * Calls a script.
-   *
-   * @param operation what it does, for messages
-   * @param shown the key, for messages
-   * @param reading decodes the reply
-   */
+  /** Runs a script. The {@code operation} and {@code shown} key are only for error messages. */
   <T> CompletionStage<T> call(
       ScriptText script,
       String operation,

@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A script as it is sent: with its prelude in front, and with the rules where it wants them. */
+/** A Lua script that is assembled from its own file and shared ones, with its SHA-1. */
 final class ScriptText {
   private static final String RULES_HERE = "-- rules.lua\n";
 
@@ -30,34 +30,21 @@ final class ScriptText {
     sha1 = sha1(text);
   }
 
-  /**
-   * Reads a script.
-   *
-   * @param preludes the resources that it begins with, without their ending
-   * @param script the script's resource in upper case, without its ending
-   */
+  /** Reads a script and prepends the preludes. File names are given without ".lua". */
   static ScriptText of(List<String> preludes, String script) {
     return new ScriptText(preludes, null, script);
   }
 
-  /**
-   * Reads a script that takes the rules in its middle.
-   *
-   * @param preludes the resources that it begins with, without their ending
-   * @param rules the resources of the rules, without their ending
-   * @param script the script's resource in upper case, without its ending
-   */
+  /** Works like {@link #of}, and replaces the line "-- rules.lua" with the rule files. */
   static ScriptText withRules(List<String> preludes, List<String> rules, String script) {
     return new ScriptText(preludes, rules, script);
   }
 
   /**
-   * Puts a script together.
+   * Assembles a script from the prelude and its own text.
    *
-   * @param prelude what it begins with
-   * @param rules what stands in place of the line that names it; null if no line does
-   * @param own the script's own text
-   * @throws IllegalStateException if there is not one such line, or one without rules
+   * @param rules the text that replaces the line "-- rules.lua"; null if there is no such line
+   * @throws IllegalStateException unless that line occurs once with rules, and never without
    */
   static String whole(String prelude, @Nullable String rules, String own) {
     int line = own.indexOf(RULES_HERE);
@@ -69,7 +56,7 @@ final class ScriptText {
         : prelude + own.substring(0, line) + rules + own.substring(line + RULES_HERE.length());
   }
 
-  /** Returns the whole script, not a copy: one for each call would cost more than the call. */
+  /** Returns the script without copying it, which would be too expensive for every call. */
   byte[] bytes() {
     return text;
   }

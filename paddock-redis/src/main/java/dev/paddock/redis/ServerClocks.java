@@ -14,22 +14,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Estimates the clock of each server over the process's monotonic clock. */
+/** Estimates each server's time from its replies and this process's monotonic clock. */
 final class ServerClocks {
   /*
-   * A reply that holds the server's time S, to a request sent at t0 and answered at t1, says that at
-   * t1 the server's clock was between S and S + (t1 - t0) (F. Cristian, Probabilistic clock
-   * synchronization, 1989). The narrowest such interval is kept, widened with age by what two clocks
-   * may drift apart; the estimate is its middle. A new reply takes its place when it is narrower,
-   * when the kept one is old, or when the two have no point in common: then one of the clocks has
-   * been set, and only the new one is right.
+   * If a request is sent at t0 and its reply arrives at t1 with the server time S, the server's
+   * clock at t1 is between S and S + (t1 - t0) (F. Cristian, Probabilistic clock synchronization,
+   * 1989). The narrowest such interval is kept, and widens with age to allow for drift. The
+   * estimate is its midpoint. A new sample replaces it if the new one is narrower, the kept one is
+   * old, or the two do not overlap, which means that a clock was adjusted.
    *
-   * Every script reply is such a reply. TIME is asked only of servers from which nothing else was
-   * heard for a while although they are in use. One timer serves all servers; it stops when a whole
-   * period saw no use, and the next use starts it again.
+   * Script replies carry the time. TIME is sent only to servers that are in use but have not
+   * reported it lately. One timer serves all servers. It stops after an idle period, and the next
+   * use restarts it.
    *
-   * used / armed: a use sets `used` and then looks at `armed`; the tick clears `armed` and then looks
-   * at `used`. So one of the two sees the other, and no use is left without a timer.
+   * A use sets `used` and then reads `armed`, while the timer clears `armed` and then reads `used`.
+   * At least one sees the other's write, so a server in use always has a timer.
    */
   static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
   static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -55,7 +54,7 @@ final class ServerClocks {
     clockOf(server, key).merge(first);
   }
 
-  /** Returns the estimate for the server that has the key, and counts as a use of that server. */
+  /** Returns the estimated time of the key's server, and marks that server as in use. */
   long nowMillis(byte[] key) {
     Object server = transport.nodeOf(key);
     long now = environment.nanoTime();
@@ -71,22 +70,21 @@ final class ServerClocks {
     return Math.floorDiv((sample == null ? latest : sample).earliestMicrosAt(now), 1000);
   }
 
-  /** Counts as a use of the server that has the key. */
+  /** Marks the key's server as in use, and returns its identity. */
   Object use(byte[] key) {
     Object server = transport.nodeOf(key);
     use(server, key, environment.nanoTime());
     return server;
   }
 
-  /** Takes note of the server's time in a reply, in milliseconds. */
+  /** Records the server time from a reply. */
   void heardMillis(Object server, byte[] key, long sentNanos, long millis) {
     long now = environment.nanoTime();
     heard(server, key, Sample.of(sentNanos, now, millis * 1000, 1000));
   }
 
   private void heard(Object server, byte[] key, Sample sample) {
-    // A request that was redirected, or a topology that has changed since: whose time it is isn't
-    // known.
+    // After a redirect or a topology change, it is unknown which server sent this time.
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
     }
@@ -143,7 +141,7 @@ final class ServerClocks {
     try {
       next = environment.schedule(this::tick, PERIOD_NANOS);
     } catch (RejectedExecutionException e) {
-      // The environment is closing; the caller's operation need not fail for the sake of a clock.
+      // The environment is closing. That is no reason to fail the caller's operation.
       armed.set(false);
       return;
     }
@@ -192,7 +190,7 @@ final class ServerClocks {
     try {
       reply = transport.timeMicros(key);
     } catch (RuntimeException e) {
-      // The estimate stays, and the next use asks again.
+      // Keep the current estimate. A later use tries again.
       return;
     }
     reply.whenComplete(
@@ -207,7 +205,7 @@ final class ServerClocks {
     return clocks.size();
   }
 
-  /** Stops the timer. Estimates go on from what is known. */
+  /** Stops the timer. Estimates continue from the last samples. */
   void close() {
     closed = true;
     Environment.Timer pending = timer;
@@ -216,7 +214,7 @@ final class ServerClocks {
     }
   }
 
-  /** What one reply says: at {@code heardNanos} the clock was in [micros, micros + width]. */
+  /** At {@code heardNanos}, the server's clock was within [micros, micros + widthMicros]. */
   record Sample(long micros, long widthMicros, long heardNanos) {
     static Sample of(long sentNanos, long heardNanos, long serverMicros, long resolutionMicros) {
       long roundTrip = Math.max(0, heardNanos - sentNanos) / 1000;

@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 
 /**
  * Derives a server's generation from its run id, which a restart changes, and its replication id,
- * which a promotion changes. Where scripts may not call INFO, the identity of its process has to
- * do.
+ * which a promotion changes. If scripts may not call INFO, it falls back to an identifier of the
+ * server process.
  */
 final class ServerGenerations {
   private static final ScriptText SCRIPT = ScriptText.of(List.of("process"), "generation");
@@ -35,7 +35,7 @@ final class ServerGenerations {
   /** A line of CLUSTER NODES, up to the first slot of that node. */
   private static final Pattern FIRST_SLOT = Pattern.compile(" (?:dis)?connected (\\d{1,5})");
 
-  /** How many evenly spaced slots stand for the shards of a server that reveals no layout. */
+  /** The number of evenly spaced slots to probe if a server hides its shards. */
   private static final int SAMPLES = 16;
 
   private final RedisTransport transport;
@@ -70,14 +70,14 @@ final class ServerGenerations {
             });
   }
 
-  /** Whether there is only one server, or the transport can tell those of the cluster apart. */
+  /** Returns whether there is only one server, or the transport knows the cluster's layout. */
   CompletionStage<Boolean> knowsServers(byte[] key) {
     return knowsNodeOf(key)
         ? completedFuture(true)
         : info(key, false).thenApply(info -> !CLUSTER.matcher(info).find() || knowsNodeOf(key));
   }
 
-  /** A transport that names itself as the node does not know the cluster's layout. */
+  /** Checks for a real node. A transport that does not know the layout returns itself instead. */
   private boolean knowsNodeOf(byte[] key) {
     return !(transport.nodeOf(key) instanceof RedisTransport);
   }
@@ -98,7 +98,7 @@ final class ServerGenerations {
     return FIRST_SLOT.matcher(nodes).results().map(slot -> Integer.valueOf(slot.group(1))).toList();
   }
 
-  /** Reaches each slot with a key shaped like a lease record, which the ACL permits. */
+  /** Combines the shards' generations. Routing keys look like lease records, to pass the ACL. */
   private CompletionStage<Generation> ofShards(byte[] valueKey, List<Integer> slots) {
     Set<Long> ids = ConcurrentHashMap.newKeySet();
     List<CompletableFuture<?>> replies = new ArrayList<>();

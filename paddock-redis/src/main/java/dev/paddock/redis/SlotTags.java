@@ -6,16 +6,15 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-/** Makes the lease key of a value: another key of the same cluster slot, whatever the value's. */
+/** Builds keys, such as lease keys, that are in the same cluster slot as a given value key. */
 final class SlotTags {
   /*
-   * A key's slot is CRC16 (XMODEM) modulo 16384, of the part between the first '{' and the first '}'
-   * after it if there is something between them, else of the whole key. "{" + key + "}" is no key of
-   * the same slot when the key is empty, begins with '}' or has braces of its own. So a tag comes
-   * from a table with one short string for each slot.
+   * A key's slot is its CRC16 (XMODEM) modulo 16384. If there is text between the first '{' and the
+   * next '}', only that hash tag is hashed. Wrapping a key in braces therefore changes its slot if
+   * the key is empty or has braces of its own. Instead, a table provides a short tag for each slot.
    *
-   * The table is part of the protocol: processes of all versions must agree on it. It holds, for each
-   * slot, the first string of that slot in this order: by length, then by the alphabet.
+   * The table is part of the protocol, so all versions must agree on it. Each slot's tag is the
+   * first string that hashes to it, ordered by length and then alphabetically.
    */
   static final int SLOTS = 16384;
 
@@ -58,7 +57,7 @@ final class SlotTags {
     return TAGS[slot];
   }
 
-  /** Returns the hash that cluster slots are made of, of all bytes. */
+  /** Returns the CRC16 of all the bytes, ignoring hash tags. */
   static int hash(byte[] bytes) {
     return crc16(bytes, 0, bytes.length);
   }

@@ -26,12 +26,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Opens a store over a transport: asks the server for its time, which shows that it answers. */
+/** Opens a store on a transport. It reads the server's time, which also tests the connection. */
 final class StoreOpening {
 
   private StoreOpening() {}
 
-  /** Waits for a store no longer than the connect time-out; what comes later is closed. */
+  /** Waits up to the connect timeout. A store that opens later is closed. */
   static <S> S open(
       RedisTransport transport,
       StoreOptions options,
@@ -134,7 +134,7 @@ final class StoreOpening {
             });
   }
 
-  /** After what connecting has taken, if it was done before. */
+  /** Creates the timeout exception. Connecting may have used part of the timeout already. */
   private static StoreException noAnswer(Duration left) {
     return new StoreException(
         "the Redis store can't be opened: no answer in the remaining "

@@ -87,7 +87,7 @@ public final class StoredForm {
    *     it belongs to nothing in particular
    */
   public record StoredKey(Role role, String name) {
-    /** Checks the values. */
+    /** Rejects null components. */
     public StoredKey {
       requireNonNull(role, "role");
       requireNonNull(name, "name");
@@ -131,32 +131,17 @@ public final class StoredForm {
         : new StoredKey(Role.OTHER, text);
   }
 
-  /**
-   * Returns the key of a value's lease record.
-   *
-   * @param key the value's key
-   * @return a key of the same cluster slot
-   */
+  /** Returns the key of a value's lease record, which is in the same cluster slot as the value. */
   public static byte[] fillLeaseKey(StoreKey key) {
     return SlotTags.leaseKey(key.bytes());
   }
 
-  /**
-   * Returns the key of a lease on one primary.
-   *
-   * @param name the lease
-   * @return its key
-   */
+  /** Returns the Redis key of the named lock on a single primary. */
   public static byte[] leaseKey(String name) {
     return LeaseKeys.of(name)[0];
   }
 
-  /**
-   * Returns the key of a lease on each server of a Redlock.
-   *
-   * @param name the lease
-   * @return its key
-   */
+  /** Returns the Redis key of the named lock on each server of a Redlock. */
   public static byte[] redlockLeaseKey(String name) {
     return RedlockKeys.of(name)[0];
   }
@@ -241,11 +226,11 @@ public final class StoredForm {
     return text.equals(NOBODY) ? null : text;
   }
 
-  /** How many bytes of a stored value {@link #valueHead} needs: the payload comes later. */
+  /** The number of leading bytes of a stored value that {@link #valueHead} needs. */
   public static final int VALUE_HEAD = EntryFormat.FIXED;
 
   /**
-   * What the first bytes of a stored value say.
+   * The header fields of a stored value that tools need.
    *
    * @param tagged whether it has tags, which only caches with {@code tagLag} store
    * @param loadStartMillis when its load began, by the server's clock; 0 if that can't be read

@@ -93,7 +93,7 @@ enum ValueForm {
 
     @Override
     byte[] identity(StoredEntry entry) {
-      // A value that was read carries no TTL; see RawValues.withTimeLeft.
+      // Only an entry from RawValues.withTimeLeft has a TTL here. Others are identified by hash.
       long longest = RawValues.ttlMillis(entry.payload());
       return (longest > 0
               ? String.format(Locale.ROOT, "<%016d%d", entry.softExpiryMillis(), longest)
@@ -108,7 +108,7 @@ enum ValueForm {
 
     @Override
     ReadReply decodeAcquired(byte[] reply) {
-      // The first byte tells an empty value from a missing one.
+      // Skip the first byte, which only distinguishes an empty value from a missing one.
       return new ReadReply.Found(entry(reply, 1, StoredEntry.NO_EPOCH));
     }
 
@@ -139,10 +139,10 @@ enum ValueForm {
 
   abstract byte[] encode(StoredEntry entry);
 
-  /** The TTL to store the entry with; 0 for no expiry. */
+  /** Returns the TTL to store the entry with, or 0 for no expiry. */
   abstract long ttlMillis(StoredEntry entry, long requested);
 
-  /** What GET_OR_ACQUIRE compares to recognize an entry that the caller has seen. */
+  /** Returns the bytes by which GET_OR_ACQUIRE recognizes an entry that the caller has seen. */
   abstract byte[] identity(StoredEntry entry);
 
   abstract ReadReply decode(byte[] stored);
@@ -150,6 +150,6 @@ enum ValueForm {
   /** Decodes the non-empty value part of a GET_OR_ACQUIRE reply. */
   abstract ReadReply decodeAcquired(byte[] reply);
 
-  /** The entry that a fill sent to its waiters; null if the message carries none. */
+  /** Decodes the entry that a fill published to its waiters. Returns null if there is none. */
   abstract @Nullable StoredEntry decodeNotification(byte[] message);
 }

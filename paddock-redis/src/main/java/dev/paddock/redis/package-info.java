@@ -1,11 +1,10 @@
 /**
- * What every Redis client shares: {@link dev.paddock.redis.RedisFillStore} runs the scripts over a
- * {@link dev.paddock.redis.RedisTransport}, which is all that a client library has to bring.
- * Leases: {@link dev.paddock.redis.RedisLeaseStore} on one primary, {@link
- * dev.paddock.redis.RedlockLeaseStore} on a majority of independent {@link
- * dev.paddock.redis.RedlockNode}s, which a {@link dev.paddock.redis.RedlockBootstrap} begins.
+ * The Redis stores, which work with any client library through a {@link
+ * dev.paddock.redis.RedisTransport}. {@link dev.paddock.redis.RedisFillStore} holds cached values.
+ * {@link dev.paddock.redis.RedisLeaseStore} holds locks on one primary, and {@link
+ * dev.paddock.redis.RedlockLeaseStore} on a majority of independent servers.
  *
- * <p>For tools: {@link dev.paddock.redis.StoredForm} tells what lies where.
+ * <p>Tools can parse the stored keys and records with {@link dev.paddock.redis.StoredForm}.
  */
 @NullMarked
 package dev.paddock.redis;

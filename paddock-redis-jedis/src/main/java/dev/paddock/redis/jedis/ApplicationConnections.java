@@ -81,7 +81,7 @@ final class ApplicationConnections extends Connections {
     }
   }
 
-  /** These sockets cannot be observed, so a read counts as progress until one times out. */
+  /** Counts a pending read as progress until one times out, as these sockets can't be observed. */
   @Override
   long silentNanos() {
     return answering && reading.get() > 0 ? 0 : super.silentNanos();

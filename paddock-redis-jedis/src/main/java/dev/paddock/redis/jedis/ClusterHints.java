@@ -10,13 +10,12 @@ import dev.paddock.spi.HintSubscription;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** Serves all subscriptions of a process to channels of a cluster. Thread-safe. */
+/** Manages a store's pub/sub subscriptions on a cluster. Thread-safe. */
 final class ClusterHints {
   /*
-   * From version 7 on a channel belongs to the slot of its name, as a key does, and only its shard
-   * carries the messages: one Subscriptions, and so one connection and one thread, for each master on
-   * whose slots somebody waits. Before, any node broadcasts to all, and the master of the slot is as
-   * good as any.
+   * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages.
+   * So each primary with subscribers needs its own connection and thread. Older versions broadcast
+   * every message, so the slot's primary works there too.
    */
 
   private final Opening opening;
@@ -42,7 +41,7 @@ final class ClusterHints {
     return waits.subscribe(channel, onMessage);
   }
 
-  /** Moves subscriptions to where their slots are now. */
+  /** Moves subscriptions to the current primaries of their slots. */
   void topologyChanged() {
     shards.forEach(
         (node, channels) -> {

@@ -26,13 +26,12 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
-/** The masters of a cluster have the keys of their slots. */
+/** Routes each key to the cluster primary that owns its slot. */
 final class ClusterRoutes implements Routes {
   /*
-   * Who is master of which slot is asked (CLUSTER SLOTS) when the store is opened, and again at each
-   * sign of a change: MOVED, no connection, a connection lost, no answer in time, READONLY,
-   * CLUSTERDOWN, a subscription that the server has ended. A node that none of them knows any more is
-   * closed, so that whoever reads from one that hangs goes on elsewhere.
+   * The slot map is read with CLUSTER SLOTS at startup, and again at any sign of a change: MOVED,
+   * READONLY, CLUSTERDOWN, a failed or lost connection, a timeout, or a subscription that the
+   * server has ended. A node that has left the map is closed, which frees threads that hang on it.
    */
   private static final System.Logger log = System.getLogger(ClusterRoutes.class.getPackageName());
   private static final int SLOTS = 16384;
@@ -44,18 +43,18 @@ final class ClusterRoutes implements Routes {
   private final TopologyRefresh renewal;
   private final ClusterHints hints;
 
-  /** For what any node broadcasts to all. */
+  /** Subscriptions to unsharded channels, whose messages reach every node. */
   private final ClusterHints broadcasts;
 
   private final ConcurrentHashMap<HostAndPort, Node> nodes = new ConcurrentHashMap<>();
   private volatile @Nullable Node[] masters = new Node[SLOTS];
 
-  /** Masters and replicas. */
+  /** The addresses of all primaries and replicas. */
   private volatile Set<HostAndPort> known = Set.of();
 
   private volatile boolean closed;
 
-  /** Asks for the slots, and for the version. Blocks. */
+  /** Reads the slot map and the server version. Blocks. */
   ClusterRoutes(Opening opening, Target target, OpenFailures failures) {
     this.opening = opening;
     this.target = target;
@@ -86,7 +85,7 @@ final class ClusterRoutes implements Routes {
     this.broadcasts = new ClusterHints(opening, false, this);
   }
 
-  /** Asks any node that answers. */
+  /** Reads the slot map from the first node that answers. */
   private void renew() {
     if (closed) {
       return;
@@ -146,7 +145,7 @@ final class ClusterRoutes implements Routes {
         });
   }
 
-  /** A node that knows no name of itself leaves it empty: it is the one that was asked. */
+  /** Parses a node's address. An empty host means the host that was queried. */
   private static @Nullable HostAndPort address(HostAndPort asked, List<?> node) {
     String host = node.get(0) instanceof byte[] name ? new String(name, UTF_8) : "";
     if (host.equals("?") || !(node.get(1) instanceof Long port)) {
@@ -199,7 +198,7 @@ final class ClusterRoutes implements Routes {
     return new OnceConnection(address, opening.timed(target.config()));
   }
 
-  /** Tells whether a node is master of a slot, as far as is known. */
+  /** Returns whether a node owns any slot in the current slot map. */
   boolean isMaster(Node node) {
     for (Node master : masters) {
       if (master == node) {

@@ -29,7 +29,7 @@ abstract class Connections {
 
   abstract HostAndPort address();
 
-  /** Names the server in messages. */
+  /** Returns the server's name for messages. */
   abstract String name();
 
   abstract Pool<Connection> pool();
@@ -60,7 +60,7 @@ abstract class Connections {
     return connection.getMany(1).get(0);
   }
 
-  /** Has all current connections replaced. */
+  /** Discards the pooled connections, so that new ones are opened. */
   void retireAll() {
     pool().clear();
   }

@@ -14,7 +14,7 @@ import dev.paddock.spi.LeaseStoreProvider;
  * JedisRedis#connect(String)} does. Stateless.
  */
 public final class JedisLeaseStoreProvider implements LeaseStoreProvider {
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public JedisLeaseStoreProvider() {}
 
   @Override

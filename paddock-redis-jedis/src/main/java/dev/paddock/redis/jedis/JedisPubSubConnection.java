@@ -22,12 +22,9 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
-/** A pub/sub connection of Jedis. A thread of its own reads it, and the workers write to it. */
+/** A Jedis pub/sub connection. A dedicated thread reads it, and worker threads write to it. */
 final class JedisPubSubConnection implements PubSubConnection {
-  /*
-   * The socket's timeout ends a connection whose server has vanished, and one that nobody has used
-   * for a while. Pings keep it off as long as there are subscriptions.
-   */
+  /* The interval of pings, which keep a connection with subscriptions from timing out. The socket timeout closes a connection that is unused or whose server has vanished. */
   private static final long PING_NANOS = 15_000_000_000L;
   private static final int SILENCE_MILLIS = 40_000;
 
@@ -40,7 +37,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   private final Events events;
   private final Queue<Request> unsent = new ConcurrentLinkedQueue<>();
 
-  /** An error names no channel, so it belongs to the oldest of these. */
+  /** Requests that await a reply. An error reply names no channel, so it belongs to the oldest. */
   private final Queue<Request> unanswered = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean flushQueued = new AtomicBoolean();
@@ -56,7 +53,7 @@ final class JedisPubSubConnection implements PubSubConnection {
     this.events = events;
   }
 
-  /** Adapts a way to connect, which blocks. */
+  /** Returns a connector that runs the blocking {@code connect} on a new thread. */
   static Connector connector(Opening opening, boolean sharded, Supplier<Connection> connect) {
     return events ->
         opening
@@ -64,7 +61,7 @@ final class JedisPubSubConnection implements PubSubConnection {
             .runAlone(
                 "paddock-jedis-hints",
                 () -> {
-                  // Closing returns the connection to the pool that it may be from.
+                  // If the connection is pooled, closing it returns it to its pool.
                   try (Connection connection = connect.get()) {
                     new JedisPubSubConnection(opening, connection, sharded, events).serve();
                   } catch (RuntimeException e) {
@@ -82,7 +79,7 @@ final class JedisPubSubConnection implements PubSubConnection {
         read();
       }
     } finally {
-      // Even if another thread is about to: a subscribed connection must not return to a pool.
+      // Abort even if close() is about to, so that no subscribed connection returns to a pool.
       closed.set(true);
       OnceConnection.abort(connection);
     }

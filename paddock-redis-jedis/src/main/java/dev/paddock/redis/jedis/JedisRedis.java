@@ -43,10 +43,9 @@ public final class JedisRedis {
    * @param uri {@code redis://user:password@host:6379/0}, or {@code rediss://} for TLS; special
    *     characters of user and password percent-encoded; with the parameters {@code clientName} and
    *     {@code verifyPeer} (FULL by default, CA or NONE). Several hosts, {@code
-   *     redis://host1:6379,host2:6379}, are nodes of a cluster; one host may be one, too. {@code
-   *     redis-sentinel://host1:26379,host2:26379/0#name} asks Sentinels for the primary of that
-   *     name; user and password are the primary's then
-   * @return a factory
+   *     redis://host1:6379,host2:6379}, are nodes of a cluster; a single cluster node works too.
+   *     {@code redis-sentinel://host1:26379,host2:26379/0#name} asks Sentinels for the primary of
+   *     that name; the user and password apply only to the primary
    * @throws IllegalArgumentException if the URI is malformed; the message never contains
    *     credentials
    */
@@ -62,7 +61,6 @@ public final class JedisRedis {
    * @param config user, password or their provider, database, TLS and client name; {@link
    *     dev.paddock.Paddock.Builder#connectTimeout} and {@link
    *     dev.paddock.Paddock.Builder#commandTimeout} replace its timeouts
-   * @return a factory
    */
   public static JedisStore connect(HostAndPort server, JedisClientConfig config) {
     JedisVersion.requireSupported();
@@ -78,7 +76,6 @@ public final class JedisRedis {
    * @param sentinels at least one of them
    * @param config as for {@link #connect(HostAndPort, JedisClientConfig)}
    * @param sentinelConfig the same for connecting to Sentinels
-   * @return a factory
    * @throws IllegalArgumentException if there is no Sentinel, or no name
    */
   public static JedisStore connectSentinels(
@@ -101,7 +98,6 @@ public final class JedisRedis {
    *
    * @param nodes seed nodes
    * @param config as for {@link #connect(HostAndPort, JedisClientConfig)}, without a database
-   * @return a factory
    * @throws IllegalArgumentException if there is no node, or a database other than 0
    */
   public static JedisStore connectCluster(Collection<HostAndPort> nodes, JedisClientConfig config) {
@@ -121,7 +117,6 @@ public final class JedisRedis {
    * kept for pub/sub while there are subscriptions.
    *
    * @param client the client; a borrowed connection uses Paddock's command timeout
-   * @return a factory
    */
   public static JedisStore using(RedisClient client) {
     return JedisStore.of(requireNonNull(client, "client").getPool());

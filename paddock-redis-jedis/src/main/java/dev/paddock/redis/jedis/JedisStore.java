@@ -42,10 +42,10 @@ import redis.clients.jedis.util.Pool;
  * @since 0.1.0
  */
 public final class JedisStore implements StoreFactory {
-  /** How many connections to each server a store makes at most, by default. */
+  /** The default maximum number of connections to each server. */
   public static final int CONNECTIONS_MAX_DEFAULT = 64;
 
-  /** How many threads of its own a store uses at most, by default. */
+  /** The default maximum number of worker threads of a store. */
   public static final int THREADS_MAX_DEFAULT = 16;
 
   private final @Nullable Target target;
@@ -149,7 +149,7 @@ public final class JedisStore implements StoreFactory {
     Workers workers = new Workers(threadsMax);
     Opening opening = new Opening(environment, workers, options, secrets, connectionsMax);
     CompletableFuture<Routes> connecting = new CompletableFuture<>();
-    // Not on this thread: a socket does not notice an interrupt, nor the end of the time.
+    // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
     workers.run(
         () -> {
           try {
@@ -183,7 +183,7 @@ public final class JedisStore implements StoreFactory {
     }
   }
 
-  /** What connects when nobody waits any more must not stay open. */
+  /** Gives up on connecting, and closes the connections if the attempt succeeds anyway. */
   private static void abandon(
       CompletableFuture<Routes> connecting, Workers workers, Exception why) {
     if (!connecting.completeExceptionally(why)) {
@@ -198,7 +198,7 @@ public final class JedisStore implements StoreFactory {
     workers.close();
   }
 
-  /** Connects. Blocks. */
+  /** Connects to the server, the Sentinels or the cluster. Blocks. */
   private Routes routes(Opening opening, OpenFailures failures) {
     if (client != null) {
       try (Connection probe = client.getResource()) {

@@ -14,7 +14,7 @@ import dev.paddock.spi.StoreProvider;
  * JedisRedis#connect(String)} does. Stateless.
  */
 public final class JedisStoreProvider implements StoreProvider {
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public JedisStoreProvider() {}
 
   @Override

@@ -26,8 +26,8 @@ import redis.clients.jedis.authentication.AuthXManager;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
- * Commands over blocking sockets: on the caller's own thread where it waits anyway and a connection
- * is at hand, else on one of a few threads.
+ * Sends commands through Jedis. A blocking read runs on the caller's thread if a connection is
+ * idle. All other commands run on worker threads.
  */
 final class JedisTransport implements RedisTransport, KeyScanner {
   private static final long CLOSE_MILLIS = 5_000;
@@ -62,7 +62,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     }
   }
 
-  /** The fast path for a hit. Connecting, waiting and retrying are left to {@link #get}. */
+  /** Reads over an idle connection. Leaves connecting, waiting and retrying to {@link #get}. */
   @Override
   public CompletionStage<byte @Nullable []> getHere(byte[] key) {
     Node node = closing.get() || Thread.currentThread().isInterrupted() ? null : primary(key);
@@ -182,7 +182,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     return routes.subscribeToAll(channel, onMessage);
   }
 
-  /** How many commands are without a reply. */
+  /** Returns the number of commands that await a reply. */
   int open() {
     return routes.nodes().stream().mapToInt(Node::pending).sum() + router.backingOff();
   }
@@ -198,13 +198,13 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       routes.close();
     }
     if (Workers.isOne(Thread.currentThread())) {
-      // It would wait for itself.
+      // A worker must not wait for its own termination.
       return;
     }
     try {
       workers.awaitEnd(CLOSE_MILLIS);
     } catch (InterruptedException e) {
-      // Closing goes on by itself.
+      // The shutdown continues in the background.
       Thread.currentThread().interrupt();
     }
   }

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.jedis;
 
-/** Spring Boot before 3.5 manages a Jedis that is too old for this module. */
+/** Rejects a Jedis older than 6.0, which is what Spring Boot provides before 3.5. */
 final class JedisVersion {
   private static final String ADDED_IN_6_0 = "redis.clients.jedis.SslOptions";
 

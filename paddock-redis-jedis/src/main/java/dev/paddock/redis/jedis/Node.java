@@ -28,27 +28,22 @@ import redis.clients.jedis.util.Pool;
 /** One server and the connections to it. Thread-safe. */
 final class Node {
   /*
-   *        can't connect                 bridge over
-   *   UP ---------------> BRIDGING -------------------> DOWN
-   *    ^                     | connected                  | connected
-   *    +---------------------+----------------------------+
+   * A node is in one of three states, and any successful connect brings it back up.
    *
-   * UP        commands take an idle connection, or make one.
-   * BRIDGING  as UP, and whoever can't have one tries again after a pause, as long as its time allows:
-   *           a cut that heals soon fails no read. The bridge is one command time-out long, counted
-   *           from the first failure and not from each command, so that an outage costs a caller that
-   *           wait at most once.
-   * DOWN      one command at a time tries to connect, and not at once after the last failure; all
-   *           others fail without trying, and have certainly not happened.
+   * Up            Commands take an idle connection, or open one.
+   * Reconnecting  A connect has failed. Commands retry after a pause, so a brief disconnect fails
+   *               no read. This lasts for one command timeout from the first failure, so an outage
+   *               costs a caller that wait at most once.
+   * Down          One command at a time tries to connect, after a backoff. All others fail
+   *               immediately, without being sent.
    *
-   * Nobody connects in the background: when nothing is asked of a server there is nothing to
-   * reconnect for.
+   * Only commands trigger a reconnect, because an unused server needs no connection.
    */
   private static final long PROBE_MIN_NANOS = 250_000_000;
   private static final long PROBE_SPREAD_NANOS = 250_000_000;
   private static final long UP = Long.MIN_VALUE;
 
-  /** A key always takes the same pipeline, so its commands keep their order. */
+  /** The number of pipelines. A key always uses the same one, so its commands stay in order. */
   private static final int PIPELINES = 4;
 
   private final Environment environment;
@@ -93,9 +88,7 @@ final class Node {
     return connections;
   }
 
-  /**
-   * Changes when connections are lost: the address may then lead to a server with another clock.
-   */
+  /** Returns an object that changes with each reconnect, since the server's clock may differ. */
   Object identity() {
     return identity;
   }
@@ -124,7 +117,7 @@ final class Node {
     try {
       return connections.borrow(Duration.ZERO);
     } catch (Exception e) {
-      // Another thread took it. A pipeline reports any lasting failure.
+      // Another thread took the idle connection. A pipeline reports any lasting failure.
       return null;
     }
   }
@@ -140,9 +133,9 @@ final class Node {
   }
 
   /**
-   * Takes a connection, and makes one if there is none. Blocks.
+   * Borrows a connection, opening one if necessary. Blocks.
    *
-   * @throws StoreException if there is none; nothing was sent then
+   * @throws StoreException if no connection is available; nothing was sent
    */
   Connection borrow() {
     long since = failingSince.get();
@@ -171,7 +164,7 @@ final class Node {
           now + PROBE_MIN_NANOS + Math.floorMod(environment.randomLong(), PROBE_SPREAD_NANOS);
       String why = OpenFailures.connectFailure(e, secrets);
       lastFailure = why;
-      // Waiting cures no certificate, and would hide the cause behind a timeout.
+      // Retrying cannot fix a bad certificate, and would hide the cause behind a timeout.
       boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
       failingSince.compareAndSet(UP, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
@@ -201,7 +194,9 @@ final class Node {
     }
   }
 
-  /** Handles a broken or silent connection. The others have most likely shared its fate. */
+  /**
+   * Handles a broken or timed-out connection. The others are probably dead too, and are retired.
+   */
   StoreException lost(Connection connection, Throwable cause) {
     connection.setBroken();
     if (!OnceConnection.isRetired(connection)) {

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The only server there is has all keys. */
+/** Routes every key to a single server. */
 final class OneServer implements Routes {
   private final Node node;
   private final Subscriptions hints;

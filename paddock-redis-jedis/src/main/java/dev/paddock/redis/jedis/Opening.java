@@ -16,9 +16,9 @@ import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
- * What the routes of one store have in common.
+ * The settings and threads that all connections of a store share.
  *
- * @param connectionsMax to each server
+ * @param connectionsMax the maximum number of connections to each server
  */
 record Opening(
     Environment environment,
@@ -28,7 +28,7 @@ record Opening(
     int connectionsMax) {
   private static final long CONNECT_MIN_MILLIS = 1_000;
 
-  /** The time-out of each command, of sockets and of waiting. */
+  /** Returns the command timeout, which is also the socket timeout. */
   int commandMillis() {
     return millis(options.commandTimeout().toMillis());
   }
@@ -37,7 +37,7 @@ record Opening(
     return (int) Math.max(1, Math.min(millis, Integer.MAX_VALUE));
   }
 
-  /** Adds the time-outs for the long run. */
+  /** Returns the config with the timeouts for normal operation. */
   JedisClientConfig timed(JedisClientConfig config) {
     long connect =
         Math.min(
@@ -49,7 +49,7 @@ record Opening(
         .build();
   }
 
-  /** Adds the time-outs for one of so many steps of opening. */
+  /** Returns the config for opening the store, which splits the connect timeout among the steps. */
   JedisClientConfig patient(JedisClientConfig config, int steps) {
     int step = millis(options.connectTimeout().toMillis() / steps);
     return DefaultJedisClientConfig.builder()
@@ -59,7 +59,7 @@ record Opening(
         .build();
   }
 
-  /** Makes the channels of a server, which connect when somebody listens. */
+  /** Creates a server's subscriptions, which connect on first use. */
   Subscriptions hints(boolean sharded, String server, Supplier<Connection> connect) {
     return new Subscriptions(
         environment,

@@ -34,7 +34,7 @@ final class Pipeline {
   /** A batch up to this size fits into the socket's buffer, so writing it cannot block. */
   private static final int BUFFERED_BYTES = 8 * 1024;
 
-  /** An idle connection may have been closed long ago. Every command may safely run twice. */
+  /** Resends cover pooled connections that died while idle. Every command may safely run twice. */
   private static final int MAX_RESENDS = 2;
 
   private static final long RECONNECT_NANOS = 25_000_000;
@@ -125,7 +125,7 @@ final class Pipeline {
     } catch (RuntimeException | Error e) {
       unanswered(batch.subList(replies.size(), batch.size()), node.lost(connection, e), e);
     } finally {
-      // First, so that a caller who is woken finds the connection idle.
+      // Return the connection before waking the callers, so that they find it idle.
       node.connections().giveBack(connection);
     }
     for (int i = 0; i < replies.size(); i++) {

@@ -9,13 +9,13 @@ import dev.paddock.spi.HintSubscription;
 import java.util.Collection;
 import java.util.function.Consumer;
 
-/** Knows which server has a key, and where subscriptions go. Thread-safe. */
+/** Maps keys and pub/sub channels to servers. Thread-safe. */
 interface Routes extends Router.Servers<Node> {
   Collection<Node> nodes();
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage);
 
-  /** Subscribes to a channel of plain messages, whichever server sends them. */
+  /** Subscribes to an unsharded channel, on which any server may publish. */
   default HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
     return subscribe(channel, onMessage);
   }

@@ -27,16 +27,15 @@ import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** The primary that Sentinels name has all keys. */
+/** Routes every key to the primary that the Sentinels report. */
 final class SentinelRoutes implements Routes {
   /*
-   * A server is believed to be the primary only when it says so itself (ROLE), which each new
-   * connection asks it: what Sentinels say lags, and a server that comes back is a replica before it
-   * knows. If the Sentinels keep naming a replica, there is no primary for now. As with Lettuce, the
-   * replica then serves reads.
+   * Each new connection checks ROLE, because the Sentinels can lag behind a failover. If they keep
+   * reporting a replica, there is currently no primary. The replica then serves reads, as it does
+   * with Lettuce.
    *
-   * A switch puts the new node in place, and then closes the old one's connections, so that whoever
-   * reads from a server that hangs goes on.
+   * A failover installs the new node and then closes the old node's connections, which frees
+   * threads that hang on them.
    */
 
   /** Sentinels learn of a failover within a second or two. */
@@ -53,14 +52,14 @@ final class SentinelRoutes implements Routes {
   private final Subscriptions hints;
   private final SentinelWatch watch;
 
-  /** One thread per Sentinel and one for a move, so that neither waits behind commands. */
+  /** One thread per Sentinel and one for failovers, so that neither waits behind commands. */
   private final Workers watchers;
 
   private final ReentrantLock lock = new ReentrantLock();
   private volatile Node primary; // written under the lock
   private boolean closed; // guarded by lock
 
-  /** Asks the Sentinels, and the primary. Blocks. */
+  /** Looks up the primary and checks it. Blocks. */
   SentinelRoutes(Opening opening, Target target, OpenFailures failures) {
     this.opening = opening;
     this.target = target;
@@ -134,7 +133,7 @@ final class SentinelRoutes implements Routes {
     try {
       reply = connection.executeCommand(new CommandArguments(Command.ROLE));
     } catch (JedisDataException e) {
-      // A user without the right to ask has to believe the Sentinels.
+      // If the ACL forbids ROLE, trust the Sentinels.
       return;
     }
     if (reply instanceof List<?> words
@@ -175,7 +174,7 @@ final class SentinelRoutes implements Routes {
     return List.of(primary);
   }
 
-  /** The Sentinels are polled anyway. */
+  /** Does nothing, because the Sentinels are polled continuously. */
   @Override
   public void refresh() {}
 

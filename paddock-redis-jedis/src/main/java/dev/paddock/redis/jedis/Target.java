@@ -23,13 +23,13 @@ import redis.clients.jedis.SslOptions;
 import redis.clients.jedis.SslVerifyMode;
 
 /**
- * What to connect to.
+ * The addresses and client settings of a Redis deployment.
  *
- * @param hosts one server, or Sentinels, or some nodes of a cluster
- * @param primary what Sentinels call the primary; null without Sentinels
+ * @param hosts one server, the Sentinels, or seed nodes of a cluster
+ * @param primary the primary's name in the Sentinels' configuration; null without Sentinels
  * @param cluster whether the hosts are nodes of a cluster
- * @param config how to connect to a server; its time-outs do not count
- * @param sentinels how to connect to Sentinels
+ * @param config the settings for data servers; their timeouts are ignored
+ * @param sentinels the settings for Sentinels
  */
 record Target(
     List<HostAndPort> hosts,
@@ -75,7 +75,7 @@ record Target(
         sentinels.build());
   }
 
-  /** Knows the passwords that there are by now. */
+  /** Collects the current passwords, so that messages can hide them. */
   Secrets secrets() {
     List<String> passwords = new ArrayList<>();
     collect(config, passwords);
@@ -98,7 +98,7 @@ record Target(
         passwords.add(new String(credentials.getPassword()));
       }
     } catch (RuntimeException e) {
-      // Connecting will fail with it; what is not known can't be hidden.
+      // Connecting will report this failure. There is no password to hide.
       return;
     }
   }

@@ -16,17 +16,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/**
- * The threads that block in the place of those who must not: bounded in number and in what waits
- * for them, and gone when there was nothing to do for a while. Thread-safe.
- */
+/** A bounded thread pool for blocking Jedis calls. Idle threads end. Thread-safe. */
 final class Workers {
   private static final long IDLE_SECONDS = 10;
 
   private final ThreadPoolExecutor threads;
   private final Set<Thread> alone = ConcurrentHashMap.newKeySet();
 
-  /** A thread that must not wait for the others, or itself, to end. */
+  /** Marks the pool's threads, which must not wait for the pool to terminate. */
   private static final class Worker extends Thread {
     Worker(Runnable task, String name) {
       super(task, name);
@@ -34,11 +31,6 @@ final class Workers {
     }
   }
 
-  /**
-   * Starts no thread yet.
-   *
-   * @param threadsMax how many threads there may be
-   */
   Workers(int threadsMax) {
     AtomicInteger number = new AtomicInteger();
     threads =
@@ -52,14 +44,11 @@ final class Workers {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  /** Tells whether a thread is one of those that workers have. */
   static boolean isOne(Thread thread) {
     return thread instanceof Worker;
   }
 
-  /**
-   * Runs a task on one of the threads; false if they are closed. Whoever asks bounds the number.
-   */
+  /** Submits a task, or returns false if closed. Callers must bound the number of tasks. */
   boolean run(Runnable task) {
     try {
       threads.execute(task);
@@ -69,7 +58,7 @@ final class Workers {
     }
   }
 
-  /** Computes a result on one of the threads. It fails if they are closed. */
+  /** Computes a result on a worker. The stage fails if the pool is closed. */
   <T> CompletionStage<T> supply(Supplier<T> task) {
     try {
       return CompletableFuture.supplyAsync(task, threads);
@@ -78,7 +67,7 @@ final class Workers {
     }
   }
 
-  /** Runs a task on one of the threads after a pause; false if they, or the timers, are closed. */
+  /** Submits a task after a delay. Returns false if the timer is closed. */
   boolean runLater(Environment environment, Runnable task, long nanos) {
     try {
       environment.schedule(() -> run(task), nanos);
@@ -109,12 +98,12 @@ final class Workers {
     return !threads.getQueue().isEmpty();
   }
 
-  /** Takes no more tasks, and drops those that have not begun. */
+  /** Rejects new tasks, drops queued ones and interrupts running ones. */
   void close() {
     threads.shutdownNow();
   }
 
-  /** Waits for the threads to end, within reason. */
+  /** Waits up to the given time for the pool to end, and as long for each dedicated thread. */
   void awaitEnd(long millis) throws InterruptedException {
     threads.awaitTermination(millis, TimeUnit.MILLISECONDS);
     for (Thread thread : alone) {

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An array of bulk strings. Takes numbers, simple strings and nested arrays as well, flattened: an
- * exception while decoding would cost the connection and every command on it.
+ * Decodes a reply into a flat list of byte arrays. It also accepts numbers, simple strings and
+ * nested arrays, because a decoding exception would fail the connection and all its commands.
  */
 final class BulkListOutput extends CommandOutput<byte[], byte[], List<byte[]>> {
   private static final byte[] NOTHING = new byte[0];

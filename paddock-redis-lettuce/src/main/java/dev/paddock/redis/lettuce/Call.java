@@ -23,21 +23,20 @@ import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One command and the stage of its reply. It is Lettuce's own command object, so a command costs no
- * further future and no mapping; only the ways in which it can end are overridden.
+ * A command and the future of its reply. It extends Lettuce's command class to avoid a second
+ * future per command, and overrides only how the command completes.
  */
 final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   /*
-   * Whether a command that failed may have been executed is not read from exception texts but known
-   * from encode: Lettuce calls it when it writes the command to the socket's pipeline, and at every
-   * replay. Not encoded = no byte left this process = it certainly did not happen.
+   * Lettuce calls encode() whenever it writes or replays a command. A command that was never
+   * encoded has not left this process, so it has certainly not been executed.
    *
-   * Lettuce ends a command in four ways:
-   *   complete()                a reply has come, perhaps an error reply
-   *   completeExceptionally(t)  no reply will come; t may also be an error reply to the handshake of
-   *                             a reconnect, which says nothing about this command
-   *   cancel()                  the connection is closed
-   *   not at all                black hole
+   * A command can end in four ways:
+   *   complete()                 a reply has arrived, possibly an error reply
+   *   completeExceptionally(t)   no reply will arrive; t may be an error from the handshake of a
+   *                              reconnect, which says nothing about this command
+   *   cancel()                   the connection was closed
+   *   never                      the network silently drops the traffic
    */
   private static final VarHandle OPEN;
 
@@ -49,21 +48,21 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     }
   }
 
-  /** Told how commands end. */
+  /** Receives the progress and completion of commands. */
   interface Owner {
-    /** A command has ended; called exactly once for each. */
+    /** Called exactly once for each command, when it ends. */
     void settled();
 
-    /** An error reply calls for a new connection. */
+    /** Called when an error reply means that the connection should be replaced. */
     default void unusable() {}
 
-    /** A reply, or part of one, has arrived. */
+    /** Called when any part of a reply arrives. */
     default void progressed() {}
 
-    /** A whole reply has arrived. */
+    /** Called when a complete reply has arrived. */
     default void received(@Nullable Object reply) {}
 
-    /** Words the end of a command without a reply. */
+    /** Creates the exception for a command that got no reply. */
     StoreException unanswered(Throwable cause, boolean mayHaveHappened);
   }
 
@@ -71,7 +70,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   private volatile boolean encoded;
   private boolean asking;
 
-  @SuppressWarnings("UnusedVariable") // through OPEN
+  @SuppressWarnings("UnusedVariable") // accessed through the OPEN VarHandle
   private volatile boolean open = true;
 
   Call(
@@ -87,7 +86,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     return new CommandArgs<>(ByteArrayCodec.INSTANCE);
   }
 
-  /** Makes any command; its reply is flattened. */
+  /** Creates an arbitrary command, whose reply is flattened. */
   static Call<List<byte[]>> of(Owner owner, String... words) {
     CommandArgs<byte[], byte[]> args = args();
     Arrays.stream(words).skip(1).forEach(args::add);
@@ -95,8 +94,8 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   }
 
   /**
-   * Lettuce asks for the output whenever bytes of this command's reply arrive. Unlike a channel
-   * handler, this sees them on an application's client too.
+   * Reports progress, since Lettuce calls this whenever bytes of the reply arrive. Unlike a channel
+   * handler, this also works with an application's client.
    */
   @Override
   public CommandOutput<byte[], byte[], T> getOutput() {
@@ -106,7 +105,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
     return super.getOutput();
   }
 
-  /** Has ASKING sent in front. Called before the command is sent. */
+  /** Marks the command to be preceded by ASKING. Must be called before it is sent. */
   void askFirst() {
     asking = true;
   }
@@ -150,7 +149,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
             : owner.unanswered(cause, encoded));
   }
 
-  /** Lettuce's way to say that the connection is closed. */
+  /** Fails the command. Lettuce calls this when the connection is closed. */
   @Override
   public void cancel() {
     completeExceptionally(new CancellationException("the connection was closed"));

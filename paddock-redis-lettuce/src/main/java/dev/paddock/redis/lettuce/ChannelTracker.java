@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Knows the channels of one client, including those that are still connecting. Netty logs stack
- * traces if such a channel meets an event loop that has ended. Thread-safe.
+ * Tracks a client's Netty channels, including those that are still connecting. They must be closed
+ * before their event loop ends, or Netty logs stack traces. Thread-safe.
  */
 final class ChannelTracker {
   private static final AttributeKey<CompletableFuture<Void>> STARTED =
@@ -96,7 +96,7 @@ final class ChannelTracker {
       Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_NANOS);
       return step.whenComplete((nothing, failure) -> timer.cancel());
     } catch (RejectedExecutionException e) {
-      // Without timers, the step ends when the client's threads get to it.
+      // The timer is closed, so this step has no timeout.
       return step;
     }
   }

@@ -12,18 +12,18 @@ import io.lettuce.core.resource.NettyCustomizer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an {@link OwnedClient} starts from.
+ * The resources and options from which an {@link OwnedClient} is built.
  *
- * @param shared the application's resources, or null for threads of the client's own
- * @param options in force where the client has no choice of its own
+ * @param shared the application's resources, or null if the client gets its own threads
+ * @param options the base options, some of which the client overrides
  */
 record ClientTemplate(@Nullable ClientResources shared, ClientOptions options) {
   static final ClientTemplate PLAIN = new ClientTemplate(null, ClientOptions.create());
 
-  /** Two connections are never busier than two threads. */
+  /** One thread for the command connection and one for pub/sub. */
   private static final int THREADS = 2;
 
-  /** Begins resources whose shutdown ends nothing of the application's. */
+  /** Returns a builder of resources that can be shut down without affecting the application. */
   ClientResources.Builder resources() {
     if (shared == null) {
       return ClientResources.builder()
@@ -31,7 +31,7 @@ record ClientTemplate(@Nullable ClientResources shared, ClientOptions options) {
           .computationThreadPoolSize(THREADS)
           .commandLatencyRecorder(CommandLatencyRecorder.disabled());
     }
-    // Lettuce leaves running only what is set anew.
+    // At shutdown, Lettuce spares only the resources that were set explicitly on the builder.
     return shared
         .mutate()
         .eventLoopGroupProvider(shared.eventLoopGroupProvider())

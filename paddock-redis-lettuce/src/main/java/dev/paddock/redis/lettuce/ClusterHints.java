@@ -27,14 +27,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Serves all subscriptions of a process to channels of a cluster. Thread-safe; callbacks run on
- * Lettuce's threads and on the timer's.
+ * Manages a store's pub/sub subscriptions on a cluster. Thread-safe. Callbacks run on Lettuce's
+ * threads or the timer thread.
  */
 final class ClusterHints {
   /*
-   * From version 7 on a channel belongs to the slot of its name, as a key does, and only its shard
-   * carries the messages: one Subscriptions, and so one connection, for each master on whose slots
-   * somebody waits. Before, any node broadcasts to all: one Subscriptions in all.
+   * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages.
+   * So each primary with subscribers needs its own connection. Older versions broadcast every
+   * message, so one connection is enough.
    */
 
   private final Environment environment;
@@ -72,7 +72,7 @@ final class ClusterHints {
     this.broadcast = subscriptions("Redis Cluster", this::connectToAny);
   }
 
-  /** Says which channels the servers have. Called before the first subscription. */
+  /** Sets whether the servers have sharded pub/sub. Called before the first subscription. */
   void sharded(boolean known) {
     sharded = known;
   }
@@ -88,12 +88,12 @@ final class ClusterHints {
     return waits.subscribe(channel, onMessage);
   }
 
-  /** Subscribes to what any node broadcasts to all. */
+  /** Subscribes to an unsharded channel, whose messages reach every node. */
   HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
     return broadcast.subscribe(channel, onMessage::accept);
   }
 
-  /** Moves subscriptions to where their slots are now. */
+  /** Moves subscriptions to the current primaries of their slots. */
   void topologyChanged() {
     Set<String> members = topology.names();
     shards.forEach(
@@ -105,12 +105,12 @@ final class ClusterHints {
     waits.topologyChanged();
   }
 
-  /** How many subscriptions are open. */
+  /** Returns the number of open subscriptions. */
   int size() {
     return waits.size() + broadcast.size();
   }
 
-  /** How many masters have been asked for hints. */
+  /** Returns the number of nodes on which this store has subscribed. */
   int shards() {
     return shards.size();
   }

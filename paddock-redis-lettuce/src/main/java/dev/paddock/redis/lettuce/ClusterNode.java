@@ -30,13 +30,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a cluster: its link, and the connection that Lettuce has to it. Thread-safe. */
+/** One node of a cluster, with its {@link Link} and its Lettuce connection. Thread-safe. */
 final class ClusterNode {
   /*
-   * The link begins in its bridge, so that commands wait while the first connection is made. Later
-   * connections are Lettuce's business, as long as it keeps this one: it closes the connections to
-   * nodes that have left the cluster, and makes new ones for those that come back. So a node that
-   * fails commands asks for its connection anew every now and then, and takes another one over.
+   * The link starts as RECONNECTING, so that commands wait for the first connection. After that,
+   * Lettuce reconnects by itself. But if the node leaves the cluster and returns, Lettuce replaces
+   * the connection object. So while commands fail, this class periodically fetches it again.
    */
   private static final long ASK_AGAIN_NANOS = 500_000_000;
 
@@ -58,10 +57,10 @@ final class ClusterNode {
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> connection;
 
   /**
-   * Makes a node that has no connection yet.
+   * Creates a node without connecting.
    *
    * @param connect returns Lettuce's connection to the node; may block or throw
-   * @param topologyIsOld runs when something tells that the node's role has changed
+   * @param topologyIsOld runs at any sign that the node's role has changed
    */
   ClusterNode(
       Environment environment,
@@ -142,7 +141,7 @@ final class ClusterNode {
     return pendingBySlot.get(slot) > 0;
   }
 
-  /** A command was not sent: looks whether Lettuce has another connection by now. */
+  /** Checks, after a failed command, whether Lettuce has replaced the connection. */
   private void reconsider() {
     long last = askedAt.get();
     if (!link.isClosed() && environment.nanoTime() - last >= ASK_AGAIN_NANOS) {
@@ -174,7 +173,7 @@ final class ClusterNode {
       made.addListener(listener);
     }
     connecting.set(false);
-    // One that is just being lost tells the listener, now or when it is back.
+    // If the connection is down right now, the listener reports when it is back.
     if (another && made.isOpen()) {
       link.up();
     }
@@ -186,7 +185,7 @@ final class ClusterNode {
       throw new IllegalStateException("a link is up without a connection");
     }
     if (call.asksFirst()) {
-      // In one piece, for ASKING is about the very next command on the connection.
+      // Dispatch both together, because ASKING applies only to the very next command.
       over.dispatch(
           List.of(
               new AsyncCommand<>(
@@ -197,7 +196,7 @@ final class ClusterNode {
     }
   }
 
-  /** Fails what waits. The connection is Lettuce's to close. */
+  /** Fails the queued commands. Lettuce closes the connection. */
   void close() {
     link.close();
     Changes listener = changes;

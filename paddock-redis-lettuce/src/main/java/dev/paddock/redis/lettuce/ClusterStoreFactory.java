@@ -28,12 +28,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Connects to a cluster, checks the version, and puts a store on it. */
+/** Connects to a cluster, checks its version and opens a store on it. */
 final class ClusterStoreFactory implements StoreFactory {
 
   /**
-   * The time-out of the handshake with a node, and of reading the topology, in command time-outs. A
-   * node that does not answer must not hold up the news that it was replaced.
+   * How many command timeouts a handshake or a topology read may take. It is short, so that a dead
+   * node does not delay the discovery of its replacement.
    */
   private static final int NODE_TIMEOUTS = 2;
 
@@ -44,10 +44,10 @@ final class ClusterStoreFactory implements StoreFactory {
   private final List<RedisURI> seeds;
 
   /**
-   * Makes a factory.
+   * Creates a factory.
    *
-   * @param applicationClient the client to use, or null for one of our own
-   * @param seeds copies that nobody else changes; not used with an application's client
+   * @param applicationClient the client to use, or null to create one
+   * @param seeds private copies of the seed URIs; ignored with an application's client
    */
   ClusterStoreFactory(@Nullable RedisClusterClient applicationClient, List<RedisURI> seeds) {
     this(applicationClient, ClientTemplate.PLAIN, seeds);
@@ -75,7 +75,7 @@ final class ClusterStoreFactory implements StoreFactory {
     return open(environment, options, RedisFillStore::open);
   }
 
-  /** Opens stores of leases instead of values, which so many replicas have to acknowledge. */
+  /** Returns a factory of lock stores that wait for the given number of replicas. */
   LeaseStoreFactory leases(int replicas) {
     return (environment, options) ->
         open(
@@ -94,7 +94,7 @@ final class ClusterStoreFactory implements StoreFactory {
 
   /** Connects and checks the version. */
   ClusterTransport transport(Environment environment, StoreOptions options) {
-    // Starting a client takes the flag away from a thread that was interrupted before.
+    // Check first, because starting a client clears the interrupt flag.
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }

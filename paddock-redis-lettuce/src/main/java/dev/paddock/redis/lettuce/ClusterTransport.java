@@ -36,16 +36,16 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A Redis Cluster: one connection for commands to each master in use, and one for its hints. */
+/** The transport for a Redis Cluster. Each primary in use has its own connections. */
 final class ClusterTransport implements RedisTransport, KeyScanner, Router.Servers<ClusterNode> {
   /*
-   * Lettuce connects to nodes and learns the topology; who gets a command, and what an answer means
-   * for it, is decided by Router. Lettuce's own routing knows neither TRYAGAIN nor the rules of Link
-   * (certainly not sent told apart from maybe happened, nothing kept unsent for longer than a
-   * bridge), and it can't tell whose clock a reply came from.
+   * Lettuce connects to the nodes and reads the topology, but Router routes and retries commands.
+   * Lettuce's own routing does not handle TRYAGAIN, and does not reveal which server's clock a
+   * reply came from. It also lacks Link's rules: to distinguish "not sent" from "outcome unknown",
+   * and to drop unsent commands after a grace period.
    *
-   * Commands that were on their way to a master that has died are Lettuce's, as on one server: it
-   * sends them again when the node is back, which then answers MOVED.
+   * If a primary dies, Lettuce keeps the commands that were in flight. It resends them when the
+   * node is back, which then answers MOVED.
    */
 
   private final Environment environment;
@@ -149,9 +149,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         (owner, alone) -> new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
   }
 
-  /**
-   * Sends a command to any primary that answers. A probe key is replaced by one of that primary.
-   */
+  /** Sends a command to any primary that answers, with a probe key in that primary's slots. */
   CompletionStage<List<byte[]>> command(String... words) {
     return anyShard.ask(
         key -> {
@@ -163,13 +161,9 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         });
   }
 
-  /** Makes the object of a command, once for each time that it is sent. */
+  /** Creates a new {@link Call} for each attempt to send a command. */
   private interface Command<T> {
-    /**
-     * Makes it.
-     *
-     * @param alone names only the first of two keys as a key; does not matter to other commands
-     */
+    /** Creates the call. If {@code alone}, a script declares only the first of its two keys. */
     Call<T> call(Call.Owner owner, boolean alone);
   }
 
@@ -218,7 +212,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return hints.sharded();
   }
 
-  /** After a redirect or a failover, a command may be waiting on a node other than the primary. */
+  /** Checks every node with commands for the slot, since a redirect or failover spreads them. */
   @Override
   public long silentNanos(byte[] key) {
     int slot = slotOf(key);
@@ -230,7 +224,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         .orElse(primary == null ? Long.MAX_VALUE : primary.link().silentNanos());
   }
 
-  /** Lettuce's cluster client ignores the database of a URI, but restores a SELECT on reconnect. */
+  /**
+   * Connects and sends SELECT, because Lettuce's cluster client ignores a URI's database. It does
+   * repeat the SELECT after a reconnect.
+   */
   private CompletionStage<StatefulRedisConnection<byte[], byte[]>> connect(String host, int port) {
     var connecting = connection.getConnectionAsync(topology.knownHost(host, port), port);
     return database == 0
@@ -278,12 +275,12 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     return hints;
   }
 
-  /** How many commands wait for their next try. */
+  /** Returns the number of commands that are waiting for a retry. */
   int pausing() {
     return router.backingOff();
   }
 
-  /** Returns what we have of a node, null if it was never used. */
+  /** Returns the node with this address, or null if it was never used. */
   @Nullable ClusterNode node(String name) {
     return nodes.get(name);
   }
@@ -326,10 +323,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     nodes.forEach(
         (name, node) -> {
           if (!masters.contains(name)) {
-            // What waits for it has a better place to go.
+            // Fail its queued commands, so that the router sends them to the new primary.
             node.link().unreachable("the node is no master any more");
           } else if (node.link().isBridging()) {
-            // Whoever waits gives no sign of a change, and there may be a better place soon.
+            // Queued commands trigger no refresh themselves, and a failover may follow soon.
             topology.refresh();
           }
         });
@@ -353,7 +350,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closed.complete(null));
     }
-    // One of Netty's threads would wait for itself.
+    // A Netty thread must not wait here, because the shutdown needs it.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
       LettuceTransport.await(closed);
     }

@@ -36,10 +36,10 @@ final class Connecting {
   }
 
   /**
-   * Connects on the executor: a client may resolve host names on the thread that asks it to.
+   * Connects on the executor, because a client may resolve host names on the calling thread.
    *
    * @param connect opens a connection; may block or throw
-   * @param done takes the connection, or what kept it from being made; called once
+   * @param done called once, with the connection or the failure
    */
   static <C> void start(
       Environment environment,
@@ -61,7 +61,7 @@ final class Connecting {
     }
   }
 
-  /** Closes a connection unless its client's shutdown has, since Lettuce warns about that. */
+  /** Closes a connection unless it is already closed, which Lettuce would warn about. */
   static CompletableFuture<Void> close(StatefulConnection<?, ?> connection) {
     return isClosed(connection) ? CompletableFuture.completedFuture(null) : connection.closeAsync();
   }

@@ -14,20 +14,16 @@ import java.net.SocketAddress;
 import java.util.function.Consumer;
 
 /**
- * Makes the loss of a connection known soon, and the same in all its forms. Runs on the channel's
- * event loop.
+ * Closes dead connections, so that Lettuce reconnects. Runs on the channel's event loop.
  *
- * <p><b>Silence.</b> Closes a connection on which nothing has come back for too long although
- * something was sent, so that a new one is made. Without it a peer that vanished without a word (a
- * pulled cable, a NAT that forgot the connection) is noticed only when the kernel gives up sending
- * again, after a quarter of an hour on Linux: TCP_USER_TIMEOUT, which shortens that, exists only
- * for Netty's native transports, and keep-alive probes are not sent while data is unacknowledged.
- * It checks at writes only: no timer and no traffic of its own, and a connection that nobody uses
- * is not disturbed.
+ * <p><b>Silence.</b> A connection is closed if a request has had no response for too long.
+ * Otherwise, a pulled cable or a dropped NAT entry would go unnoticed until the kernel stops
+ * retransmitting, which takes 15 minutes on Linux. TCP_USER_TIMEOUT needs a native Netty transport,
+ * and keep-alive probes are not sent while data is unacknowledged. The check runs only on writes,
+ * so it needs no timer or extra traffic, and leaves idle connections alone.
  *
- * <p><b>Resets.</b> At an I/O error Lettuce fails the one command whose reply is due and sends the
- * others again after the reconnect; at an orderly end it sends all of them again. Here an I/O error
- * is an end as well.
+ * <p><b>Resets.</b> An I/O error is turned into an orderly close. Lettuce then resends all pending
+ * commands after the reconnect, instead of failing the oldest.
  */
 final class ConnectionGuard extends ChannelDuplexHandler {
   private final Environment environment;

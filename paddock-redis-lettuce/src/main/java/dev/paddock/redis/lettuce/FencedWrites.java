@@ -26,15 +26,14 @@ public final class FencedWrites {
   /**
    * Sends a fenced write as one {@code EVAL}, which keeps its place in a pipeline or {@code MULTI}.
    *
-   * @param commands of a connection with {@link io.lettuce.core.codec.ByteArrayCodec}
-   * @param write the write
+   * @param commands the commands of a connection with {@link io.lettuce.core.codec.ByteArrayCodec}
    * @return whether the write was accepted, or Lettuce's exception. Without a reply the write may
    *     have happened, and sending it again is safe
    */
   public static CompletionStage<FenceOutcome> send(
       RedisScriptingAsyncCommands<byte[], byte[]> commands, FencedWrite write) {
     requireNonNull(commands, "commands");
-    // After NOSCRIPT, a second command would run outside the transaction and behind later writes.
+    // Avoid EVALSHA: its retry after NOSCRIPT would run outside the MULTI, behind later writes.
     CompletionStage<List<byte[]>> sent =
         commands.eval(write.script(), ScriptOutputType.MULTI, write.keys(), write.args());
     CompletableFuture<FenceOutcome> result = new CompletableFuture<>();

@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of several servers, which may be away when the store is opened: connects in the background,
- * again until it succeeds. Until then commands fail at once and have not happened, but for those
- * that arrive before the first attempt has ended: they wait for it.
+ * A transport that keeps trying to connect in the background, for a Redlock server that may be down
+ * at startup. Commands wait for the first attempt. If that fails, they fail immediately and unsent
+ * until a later attempt succeeds.
  */
 final class LateTransport implements RedisTransport {
   private final String address;
@@ -31,10 +31,10 @@ final class LateTransport implements RedisTransport {
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /**
-   * Makes a transport that is not connected yet.
+   * Creates a transport without connecting.
    *
-   * @param address the server's, for messages
-   * @param connecting connects, and blocks meanwhile; runs on the environment's executor
+   * @param address the server's address, for messages
+   * @param connecting opens the transport; blocks, and runs on the environment's executor
    * @param onClosed runs once, after the connection was closed
    */
   LateTransport(
@@ -47,7 +47,7 @@ final class LateTransport implements RedisTransport {
     this.onClosed = onClosed;
   }
 
-  /** Begins to connect. */
+  /** Starts connecting in the background. */
   void begin() {
     opening.quietly();
   }

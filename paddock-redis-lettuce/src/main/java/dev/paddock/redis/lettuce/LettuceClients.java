@@ -45,7 +45,6 @@ public final class LettuceClients {
    * @param resources shut these down yourself after closing the stores; null gives each client its
    *     own threads
    * @param options for a cluster they may be {@code ClusterClientOptions}
-   * @return a source of store factories
    */
   public static LettuceClients with(@Nullable ClientResources resources, ClientOptions options) {
     return new LettuceClients(new ClientTemplate(resources, requireNonNull(options, "options")));
@@ -56,7 +55,6 @@ public final class LettuceClients {
    *
    * @param uri the server, or Sentinels and the name of the primary
    * @param readFrom where values are read
-   * @return a factory
    * @throws IllegalArgumentException if the URI names no host
    */
   public StoreFactory connect(RedisURI uri, ReadFrom readFrom) {
@@ -67,7 +65,6 @@ public final class LettuceClients {
    * Connects a cache to a cluster, as {@link LettuceRedis#connect(Collection)}.
    *
    * @param nodes some of its nodes; credentials and TLS are taken from the first
-   * @return a factory
    * @throws IllegalArgumentException if there is no node, or a URI names no host, names Sentinels,
    *     or a database other than 0
    */
@@ -79,7 +76,6 @@ public final class LettuceClients {
    * Connects a lock to one primary.
    *
    * @param uri the server, or Sentinels and the name of the primary
-   * @return a factory
    * @throws IllegalArgumentException if the URI names no host
    */
   public LeaseStoreFactory leases(RedisURI uri) {
@@ -90,7 +86,6 @@ public final class LettuceClients {
    * Connects a lock to a cluster.
    *
    * @param nodes as for {@link #connect(Collection)}
-   * @return a factory
    * @throws IllegalArgumentException as {@link #connect(Collection)}
    */
   public LeaseStoreFactory leases(Collection<RedisURI> nodes) {

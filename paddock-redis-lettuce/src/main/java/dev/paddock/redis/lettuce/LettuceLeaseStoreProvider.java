@@ -15,7 +15,7 @@ import dev.paddock.spi.LeaseStoreProvider;
  * LettuceRedis#redlock(String)} does. Stateless.
  */
 public final class LettuceLeaseStoreProvider implements LeaseStoreProvider {
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public LettuceLeaseStoreProvider() {}
 
   @Override

@@ -63,7 +63,6 @@ public final class LettuceRedis {
    * @param uri the server, or Sentinels and the name of the primary; supplies the database,
    *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
    *     replaces its timeout
-   * @return a factory
    * @throws IllegalArgumentException if the URI names no host, or auto-reconnect is off
    */
   public static StoreFactory using(RedisClient client, RedisURI uri) {
@@ -79,7 +78,6 @@ public final class LettuceRedis {
    *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
    *     replaces its timeout
    * @param readFrom where values are read; replicas may return stale values
-   * @return a factory
    * @throws IllegalArgumentException if the URI names no host, or auto-reconnect is off
    */
   public static StoreFactory using(RedisClient client, RedisURI uri, ReadFrom readFrom) {
@@ -103,7 +101,6 @@ public final class LettuceRedis {
    * topology when a reply shows that it is outdated.
    *
    * @param client the client; auto-reconnect must be on
-   * @return a factory
    * @throws IllegalArgumentException if auto-reconnect is off
    */
   public static StoreFactory using(RedisClusterClient client) {
@@ -116,7 +113,6 @@ public final class LettuceRedis {
    * Connects a cache to a Redis Cluster with a new client, which is shut down with the store.
    *
    * @param nodes seed nodes; user, password, TLS and client name are taken from the first
-   * @return a factory
    * @throws IllegalArgumentException if there is no node, or a URI names no host, names Sentinels,
    *     or a database other than 0
    */
@@ -130,7 +126,6 @@ public final class LettuceRedis {
    * @param uri the server, or Sentinels and the name of the primary; supplies the database,
    *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
    *     replaces its timeout
-   * @return a factory
    * @throws IllegalArgumentException if the URI names no host
    */
   public static StoreFactory connect(RedisURI uri) {
@@ -144,7 +139,6 @@ public final class LettuceRedis {
    *     credentials and TLS settings, while {@link dev.paddock.Paddock.Builder#connectTimeout}
    *     replaces its timeout
    * @param readFrom where values are read; replicas may return stale values
-   * @return a factory
    * @throws IllegalArgumentException if the URI names no host
    */
   public static StoreFactory connect(RedisURI uri, ReadFrom readFrom) {
@@ -164,7 +158,6 @@ public final class LettuceRedis {
    *     redis-sentinel://user:password@host1:26379,host2:26379/0#name} (or {@code
    *     rediss-sentinel://} for TLS to all of them): user and password are those of the primary,
    *     and Sentinels that need a password require a {@link RedisURI}
-   * @return a factory
    * @throws IllegalArgumentException if the URI is malformed; the message never contains
    *     credentials
    */
@@ -177,11 +170,10 @@ public final class LettuceRedis {
    *
    * @param uri as for {@link #connect(String)}
    * @param readFrom where values are read; replicas may return stale values
-   * @return a factory
    * @throws IllegalArgumentException if the URI is malformed (the message never contains
    *     credentials), or combines a cluster with reads from replicas
    */
-  @SuppressWarnings("ReferenceEquality") // Lettuce's constants
+  @SuppressWarnings("ReferenceEquality") // ReadFrom's constants are singletons.
   public static StoreFactory connect(String uri, ReadFrom readFrom) {
     requireNonNull(readFrom, "readFrom");
     if (!RedisUriText.isList(uri)) {

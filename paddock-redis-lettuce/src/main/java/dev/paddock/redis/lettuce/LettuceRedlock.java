@@ -40,11 +40,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   private final List<RedisURI> uris;
   private final Duration longestLease;
 
-  /**
-   * Makes a factory.
-   *
-   * @param uris copies that nobody else changes
-   */
+  /** Creates a factory. The URIs must be private copies, because they are mutable. */
   LettuceRedlock(List<RedisURI> uris, Duration longestLease) {
     this.uris = uris;
     this.longestLease = longestLease;
@@ -82,7 +78,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
               nodes(environment, options), longestLease, occasion, environment, options);
           return open(environment, options);
         };
-    // A lock brings the environment, and shows that the servers can be used.
+    // Building a lock supplies an Environment, and verifies that the servers are usable.
     LeaseLock.newBuilder().store(bootstrapping).build().close();
   }
 
@@ -104,7 +100,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
             nodes(environment, options), longestLease, environment, options);
   }
 
-  /** Begins to connect to all servers, with one client that ends with the last connection. */
+  /** Starts connecting to all servers. Their shared client is shut down with the last of them. */
   private List<RedlockNode> nodes(Environment environment, StoreOptions options) {
     OwnedClient owned =
         new OwnedClient(ClientTemplate.PLAIN, environment, options.connectTimeout(), options);
@@ -131,7 +127,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
     return nodes;
   }
 
-  /** Databases of one server hold different keys. */
+  /** Returns a server's name, including its database, since each database has its own keys. */
   private static String name(RedisURI uri) {
     return RedisUris.address(uri) + (uri.getDatabase() == 0 ? "" : "/" + uri.getDatabase());
   }

@@ -36,7 +36,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
       new AtomicReference<>();
   private volatile boolean closed;
 
-  /** The URI's timeout also limits the wait for a reply. */
+  /** Creates the connection lazily. The URI's timeout also limits the wait for a reply. */
   LettuceSentinel(
       Environment environment,
       RedisURI uri,
@@ -106,8 +106,8 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
   }
 
   /**
-   * A bare command that is handed to the writer is not traced. A dispatched one would give an
-   * application with tracing a new trace for every poll.
+   * A SENTINEL command that is written directly to the channel, which bypasses tracing. Dispatching
+   * it would start a new trace for every poll.
    */
   private static final class Question extends Command<byte[], byte[], List<byte[]>> {
     final CompletableFuture<List<byte[]>> reply = new CompletableFuture<>();

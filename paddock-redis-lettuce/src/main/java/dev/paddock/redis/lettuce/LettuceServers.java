@@ -61,12 +61,7 @@ public final class LettuceServers implements AutoCloseable {
             .build());
   }
 
-  /**
-   * Starts a client.
-   *
-   * @param timeout how long connecting, and each command, may take
-   * @return a client that has not connected yet
-   */
+  /** Creates a client without connecting. The timeout applies to connects and to commands. */
   public static LettuceServers create(Duration timeout) {
     return new LettuceServers(requireNonNull(timeout, "timeout"));
   }
@@ -76,8 +71,8 @@ public final class LettuceServers implements AutoCloseable {
    *
    * @param uri as for {@link LettuceRedis#connect(String)}, or as for {@link
    *     LettuceRedis#redlock(String)}
-   * @return one for each server that it names: a server, the primary that Sentinels name, seed
-   *     nodes of a cluster, servers of a Redlock
+   * @return a URI for each server that it names: a single server, the primary that Sentinels name,
+   *     seed nodes of a cluster, or the servers of a Redlock
    * @throws IllegalArgumentException if it is malformed; the message never contains credentials
    */
   public static List<RedisURI> named(String uri) {
@@ -101,7 +96,6 @@ public final class LettuceServers implements AutoCloseable {
    * Connects to a server, or to the primary that Sentinels name.
    *
    * @param uri the server; its timeout is ignored
-   * @return the connection
    * @throws StoreException if connecting fails; the message never contains a password
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
@@ -120,7 +114,6 @@ public final class LettuceServers implements AutoCloseable {
    * Connects to one Sentinel.
    *
    * @param uri the Sentinel, one of {@link RedisURI#getSentinels()}
-   * @return the connection
    * @throws StoreException if connecting fails; the message never contains a password
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
@@ -160,7 +153,7 @@ public final class LettuceServers implements AutoCloseable {
   @Override
   public void close() {
     client.shutdown(0, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS);
-    // A client does not end resources that it was given.
+    // A client does not shut down resources that were passed to it.
     boolean unused =
         resources
             .shutdown(0, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS)

@@ -33,7 +33,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Connects, checks the version, and puts a store on the connection. */
+/** Connects to a server, checks its version and opens a store on it. */
 final class LettuceStoreFactory implements StoreFactory {
 
   private static final int REPLICA_SHARES = 4;
@@ -44,11 +44,10 @@ final class LettuceStoreFactory implements StoreFactory {
   private final ReadFrom readFrom;
 
   /**
-   * Makes a factory.
+   * Creates a factory.
    *
-   * @param applicationClient the client to use, or null for one of our own
-   * @param uri a copy that nobody else changes
-   * @param readFrom where values are read
+   * @param applicationClient the client to use, or null to create one
+   * @param uri a private copy, because RedisURI is mutable
    */
   LettuceStoreFactory(@Nullable RedisClient applicationClient, RedisURI uri, ReadFrom readFrom) {
     this(applicationClient, ClientTemplate.PLAIN, uri, readFrom);
@@ -70,7 +69,7 @@ final class LettuceStoreFactory implements StoreFactory {
     return open(environment, options, RedisFillStore::open);
   }
 
-  /** Opens stores of leases instead of values, which so many replicas have to acknowledge. */
+  /** Returns a factory of lock stores that wait for the given number of replicas. */
   LeaseStoreFactory leases(int replicas) {
     return (environment, options) ->
         open(
@@ -98,7 +97,7 @@ final class LettuceStoreFactory implements StoreFactory {
 
   /** Connects and checks the version. */
   LettuceTransport transport(Environment environment, StoreOptions options) {
-    // Starting a client takes the flag away from a thread that was interrupted before.
+    // Check first, because starting a client clears the interrupt flag.
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
@@ -185,7 +184,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
   }
 
-  /** The server is a node of a cluster, which takes a client of another kind. */
+  /** Signals that the server is a cluster node, which needs a cluster client. */
   private static final class ClusterFound extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -194,7 +193,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // Lettuce's constants
+  @SuppressWarnings("ReferenceEquality") // ReadFrom's constants are singletons.
   private void readValuesElsewhere(
       LettuceTransport transport,
       RedisClient client,
@@ -206,7 +205,7 @@ final class LettuceStoreFactory implements StoreFactory {
     if (readFrom == ReadFrom.UPSTREAM) {
       return;
     }
-    // Lettuce waits so long for a replica that is silent, and then goes on without it.
+    // Lettuce waits this long for an unresponsive replica, and then continues without it.
     Duration share = options.connectTimeout().dividedBy(REPLICA_SHARES);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0 ? RedisUris.copy(target, share) : target;
@@ -223,7 +222,7 @@ final class LettuceStoreFactory implements StoreFactory {
     try {
       return requireNonNull(await(connecting, environment, deadline));
     } catch (Exception e) {
-      // A connection that comes when nobody waits any more must not stay open.
+      // Close the connection if it opens after the caller has given up.
       connecting.whenComplete(
           (late, failed) -> {
             if (late != null) {
@@ -234,7 +233,7 @@ final class LettuceStoreFactory implements StoreFactory {
     }
   }
 
-  /** Waits until the deadline. Throws what the stage failed with, and TimeoutException. */
+  /** Waits until the deadline. Throws the stage's failure, or a TimeoutException. */
   static <T> @Nullable T await(CompletionStage<T> stage, Environment environment, long deadline)
       throws Exception {
     CompletableFuture<T> future = stage.toCompletableFuture();

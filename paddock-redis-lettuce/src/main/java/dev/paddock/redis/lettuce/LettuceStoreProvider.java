@@ -14,7 +14,7 @@ import dev.paddock.spi.StoreProvider;
  * LettuceRedis#connect(String)} does. Stateless.
  */
 public final class LettuceStoreProvider implements StoreProvider {
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public LettuceStoreProvider() {}
 
   @Override

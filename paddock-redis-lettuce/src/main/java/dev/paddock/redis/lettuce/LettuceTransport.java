@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One Redis server, over one connection for commands and one for subscriptions. */
+/** The transport for one server, with one connection for commands and one for pub/sub. */
 final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks {
 
   private static final long CLOSE_SECONDS = 5;
@@ -100,10 +100,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     primary.serve(link, hints::reconnect);
   }
 
-  /**
-   * Sends reads of values to where Lettuce's setting says from now on, and takes over the
-   * connection.
-   */
+  /** Routes further reads through a connection with a ReadFrom setting, and takes it over. */
   void readFrom(StatefulConnection<byte[], byte[]> source, long patienceNanos) {
     replicas = new ReplicaReads(environment, source, link, patienceNanos);
   }
@@ -209,7 +206,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     }
   }
 
-  /** Makes new connections; of an application's client only the one for commands, by its end. */
+  /** Replaces the connections. With an application's client, only sends QUIT on the main one. */
   private void reconnect() {
     if (owned != null) {
       owned.reconnect();
@@ -235,7 +232,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return link;
   }
 
-  /** How many reads from replicas are without a reply. */
+  /** Returns the number of replica reads that await a reply. */
   int openReads() {
     ReplicaReads elsewhere = replicas;
     return elsewhere == null ? 0 : elsewhere.open();
@@ -258,7 +255,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closed.complete(null));
     }
-    // One of Netty's threads would wait for itself.
+    // A Netty thread must not wait here, because the shutdown needs it.
     if (!(Thread.currentThread() instanceof FastThreadLocalThread)) {
       await(closed);
     }
@@ -269,15 +266,15 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
     return elsewhere == null ? CompletableFuture.completedFuture(null) : elsewhere.close();
   }
 
-  /** Waits for the end of closing, within reason. */
+  /** Waits a limited time for the shutdown to finish. */
   static void await(CompletableFuture<?> closed) {
     try {
       closed.get(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      // Closing goes on by itself.
+      // The shutdown continues in the background.
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      // Closing is best effort: what is left is daemon threads, which end with the process.
+      // Closing is best effort. Only daemon threads remain, and they end with the process.
       System.getLogger(LettuceTransport.class.getPackageName())
           .log(System.Logger.Level.DEBUG, "the Lettuce client did not close in time", e);
     }

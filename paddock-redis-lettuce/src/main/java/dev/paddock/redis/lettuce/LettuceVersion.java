@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce;
 
-/** Spring Boot before 3.5 manages a Lettuce that is too old for a client of Paddock's own. */
+/** Rejects a Lettuce older than 6.6, which is what Spring Boot provides before 3.5. */
 final class LettuceVersion {
   private static final String ADDED_IN_6_6 = "io.lettuce.core.ClientOptions$ReauthenticateBehavior";
 

@@ -22,37 +22,31 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what becomes of commands while their connection is down. Thread-safe. */
+/** Sends, queues or rejects commands, depending on the state of their connection. Thread-safe. */
 final class Link implements RedisConnectionStateListener, Call.Owner {
   /*
-   *        lost                  bridge over
-   *   UP --------> BRIDGING -------------------> DOWN        CLOSED from anywhere, for good
-   *    ^              | connected                  | connected
-   *    +--------------+----------------------------+
+   * UP            Commands go to Lettuce, up to WINDOW at a time, and the rest queue here in order.
+   *               This keeps the event loop free to read replies during a burst.
+   * RECONNECTING  The connection was lost. Commands queue here, so a brief disconnect fails no
+   *               read. This grace period lasts for one command timeout from the loss, so an
+   *               outage costs a caller that wait at most once.
+   * DOWN          The grace period is over. Commands fail immediately until the next connect.
+   * CLOSED        The final state.
    *
-   * UP        commands go to Lettuce, up to WINDOW at a time; the rest wait here in order. This keeps
-   *           the event loop free to read replies during a burst.
-   * BRIDGING  commands wait here, unsent, for the reconnect: a cut that heals within the engine's own
-   *           deadline fails no read. The bridge is one command time-out long, counted from the loss
-   *           and not from each command, so that an outage costs a caller that wait at most once.
-   * DOWN      commands fail at once, until connected again.
+   * Lettuce's own buffer would keep commands and their values for the whole outage, and then send
+   * them all, even if their callers have given up. A command that fails in this queue was never
+   * sent, and callers may rely on that (StoreException.mayHaveHappened).
    *
-   * Why not Lettuce's own buffer for disconnected commands: it keeps commands (with the values that
-   * they carry) for as long as Redis is gone, also those that nobody waits for any more, and sends
-   * them all when Redis is back. What waited here and was failed was certainly never sent, and a
-   * caller may rely on that (StoreException.mayHaveHappened).
+   * Lettuce resends the commands that it already had when the loss was reported. That is safe: a
+   * GET only reads, and every script may run twice or late, because the scripts check the owner,
+   * the notAfter deadline or the epoch.
    *
-   * Commands that were on their way when the connection was lost are Lettuce's: it sends them again
-   * after the reconnect. All our scripts may be executed twice or late (idempotent by owner, dated by
-   * notAfter, compared by epoch), and a GET that is sent again is a read that did not fail. The same
-   * goes for those that slip into Lettuce's buffer before it has told us of the loss.
+   * The number of unanswered commands is bounded, whether they are here or in Lettuce. Otherwise, a
+   * server that reads but never answers would exhaust the memory.
    *
-   * All commands without a reply are counted and bounded, wherever they are; else a server that reads
-   * and never answers would fill the memory.
-   *
-   * Lettuce's methods and the completion of calls run outside of the lock: they call back.
+   * Calls into Lettuce and completions run outside the lock, because they call back.
    */
-  /** The most commands that Lettuce has at a time. */
+  /** The maximum number of commands in flight. */
   static final int WINDOW = 8_192;
 
   private enum State {
@@ -71,8 +65,8 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private final Runnable onUnusable;
 
   /**
-   * Names the server of one connection. A reconnect may lead to another server of the same name,
-   * with a clock of its own. Equal to itself alone: it is looked up by each read.
+   * Identifies the server behind one connection. After a reconnect, the same address may lead to a
+   * server with another clock. Compared by identity, because every read looks it up.
    */
   private static final class Node {
     private final String address;
@@ -103,12 +97,12 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private volatile Node node;
 
   /**
-   * Makes a link that is up.
+   * Creates a link in the state UP.
    *
-   * @param bridgeNanos how long after a loss commands wait for the reconnect
-   * @param openMax how many commands may be without a reply
+   * @param bridgeNanos how long commands wait for a reconnect after the connection is lost
+   * @param openMax the maximum number of unanswered commands
    * @param wire hands a command to Lettuce
-   * @param onUnusable runs at each reply that calls for a new connection
+   * @param onUnusable runs when an error reply means that the connection should be replaced
    */
   Link(
       Environment environment,
@@ -270,7 +264,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   void up() {
-    // Lettuce tells of one connect after the other, so nothing is lost here.
+    // Lettuce reports connects one at a time, so this increment cannot race.
     node = new Node(address, node.connection + 1);
     lastFailure = "";
     lock.lock();
@@ -282,7 +276,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     drain();
   }
 
-  /** Lettuce tells of every reconnect that got no further than the handshake, too. */
+  /** Starts the grace period, once. Lettuce also reports each failed handshake as a disconnect. */
   void lost() {
     lock.lock();
     try {
@@ -300,7 +294,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     try {
       return environment.schedule(task, delayNanos);
     } catch (RejectedExecutionException e) {
-      // The environment is closed, and this link will be in a moment, or was never used.
+      // The environment is closed, so this link is closing too, or was never used.
       return null;
     }
   }
@@ -309,7 +303,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     Deque<Call<?>> late;
     lock.lock();
     try {
-      // A timer that comes too late to be cancelled must not end the next bridge.
+      // A timer that could not be cancelled in time must not end a later grace period.
       if (state != State.BRIDGING || bridge != bridges) {
         return;
       }
@@ -322,7 +316,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Ends a bridge before its time: nothing will come of it. */
+  /** Ends the grace period early and fails the queued commands, as no reconnect is expected. */
   void unreachable(String why) {
     Deque<Call<?>> vain;
     lastFailure = ". Last error: " + why;
@@ -346,7 +340,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Takes the next state, unless closed, and returns what waited. */
+  /** Changes the state unless the link is closed, and removes and returns the queued commands. */
   private Deque<Call<?>> leave(State next) {
     lock.lock();
     try {
@@ -365,7 +359,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** Returns what is equal as long as the connection is the same. */
+  /** Returns an identity that changes with each reconnect. */
   Object node() {
     return node;
   }
@@ -374,12 +368,11 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     return state == State.UP;
   }
 
-  /** Tells whether commands wait for a connection. */
   boolean isBridging() {
     return state == State.BRIDGING;
   }
 
-  /** How many commands are without a reply. */
+  /** Returns the number of commands that await a reply. */
   int open() {
     return open.get();
   }
@@ -397,7 +390,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  /** An owner for commands that do not go through the link. */
+  /** Returns an owner for commands that bypass this link's queue and count. */
   Call.Owner uncounted() {
     return new Call.Owner() {
       @Override

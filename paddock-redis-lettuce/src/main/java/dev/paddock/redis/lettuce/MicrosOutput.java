@@ -9,7 +9,7 @@ import io.lettuce.core.output.CommandOutput;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The reply to TIME, seconds and microseconds, as microseconds. */
+/** Decodes the reply to TIME into microseconds since the epoch. */
 final class MicrosOutput extends CommandOutput<byte[], byte[], Long> {
   private boolean secondsSeen;
 

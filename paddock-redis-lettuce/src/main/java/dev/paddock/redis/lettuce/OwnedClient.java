@@ -36,17 +36,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A Lettuce client, started for one store from a {@link ClientTemplate}.
+ * A Lettuce client that Paddock creates for one store, from a {@link ClientTemplate}.
  *
- * <p>The choices: reconnect for ever, at most a second apart ({@link ReconnectDelay}); accept
- * commands while disconnected, since {@link Link} lets none through then but those that were on
- * their way already; no queue bound and no command time-outs of Lettuce's, since {@code Link}
- * bounds and the engine has a deadline for each command (a second timer for each would be waste);
- * notice a dead peer within half a minute when idle (keep-alive) and sooner when not ({@link
- * ConnectionGuard}). What several threads send while the connection's thread is at work goes to the
- * socket in one piece, at the end of that work; alone a command goes at once. The protocol is RESP3
- * where the server knows it, else RESP2. The topology of a cluster is read every half minute;
- * {@link Topology} has it read at signs of a change, too.
+ * <ul>
+ *   <li>It reconnects indefinitely, at most a second apart ({@link ReconnectDelay}).
+ *   <li>It accepts commands while disconnected and has no queue limit, because {@link Link} holds
+ *       them back and bounds them.
+ *   <li>It has no command timeouts, because the engine already times each command.
+ *   <li>It detects a dead peer within 30 seconds when idle (keep-alive), and sooner when in use
+ *       ({@link ConnectionGuard}).
+ *   <li>It combines concurrent commands into one socket write, without delaying a single command.
+ *   <li>It uses RESP3 if the server supports it, and otherwise RESP2.
+ *   <li>It reads a cluster's topology every 30 seconds, and whenever {@link Topology} asks.
+ * </ul>
  */
 final class OwnedClient implements NettyCustomizer {
   private static final Duration TOPOLOGY_PERIOD = Duration.ofSeconds(30);
@@ -54,7 +56,7 @@ final class OwnedClient implements NettyCustomizer {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
   private static final int KEEP_ALIVE_PROBES = 3;
 
-  /** So many commands are written at the latest, however many more are waiting to be. */
+  /** The maximum number of commands that are combined into one socket write. */
   private static final int WRITTEN_TOGETHER = 256;
 
   private static final long SHUTDOWN_SECONDS = 2;
@@ -66,12 +68,7 @@ final class OwnedClient implements NettyCustomizer {
   private final ClientResources resources;
   private final AbstractRedisClient client;
 
-  /**
-   * Starts a client of one server, or of Sentinels.
-   *
-   * @param connectTimeout how long connecting to one address may take
-   * @param options the store's time-outs
-   */
+  /** Starts a client for one server or for Sentinels. */
   OwnedClient(
       ClientTemplate template,
       Environment environment,
@@ -84,8 +81,7 @@ final class OwnedClient implements NettyCustomizer {
    * Starts a client.
    *
    * @param connectTimeout how long connecting to one address may take
-   * @param options the store's time-outs
-   * @param seeds nodes of a cluster, or empty for another client
+   * @param seeds the seed nodes of a cluster, or empty for a standalone client
    */
   OwnedClient(
       ClientTemplate template,
@@ -155,7 +151,7 @@ final class OwnedClient implements NettyCustomizer {
                     .interval(KEEP_ALIVE_INTERVAL)
                     .count(KEEP_ALIVE_PROBES)
                     .build());
-    // Lettuce warns in the log when it is asked for the option and has no transport that knows it.
+    // Without a native transport, this option only makes Lettuce log a warning.
     if (EpollProvider.isAvailable() || IOUringProvider.isAvailable()) {
       Duration dead = KEEP_ALIVE_IDLE.plus(KEEP_ALIVE_INTERVAL.multipliedBy(KEEP_ALIVE_PROBES));
       socket.tcpUserTimeout(
@@ -175,7 +171,7 @@ final class OwnedClient implements NettyCustomizer {
   @Override
   public void afterChannelInitialized(Channel channel) {
     channels.add(channel);
-    // Subscriptions send nothing that would reveal that their connection was dropped too.
+    // Close all connections to a dead server, since an idle pub/sub connection would not notice.
     channel.pipeline().addFirst(new ConnectionGuard(environment, silenceNanos, this::leave));
     channel.pipeline().addFirst(new FlushConsolidationHandler(WRITTEN_TOGETHER, true));
     customizer.afterChannelInitialized(channel);
@@ -187,7 +183,7 @@ final class OwnedClient implements NettyCustomizer {
     channels.starting(bootstrap);
   }
 
-  /** Closes all connections, so that new ones are made, to where the host's name points by then. */
+  /** Closes all connections, so that Lettuce resolves the host name again and reconnects. */
   void reconnect() {
     channels.close(channel -> true);
   }

@@ -14,12 +14,12 @@ interface Primary {
 
   StatefulRedisConnection<byte[], byte[]> connection();
 
-  /** Reports the connection's state to the link from now on, and each change of the server. */
+  /** Starts reporting the connection's state to the link, and failovers to {@code onMoved}. */
   void serve(Link link, Runnable onMoved);
 
   CompletableFuture<?> close();
 
-  /** A server that is named by its address. */
+  /** A primary at a fixed address. */
   record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override

@@ -14,19 +14,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Keeps commands back after each connect until the server has said that it is a primary.
+ * Holds commands back after each connect, until ROLE confirms that the server is a primary.
  *
- * <p>A former primary that has become a replica answers GET with old values as if nothing had
- * happened, so it gets no command while the Sentinels may still name another server. If they do
- * not, there is no primary for now: the replica is used for what it is, like a server without
- * Sentinels that has become a replica.
+ * <p>A demoted primary still answers GET, possibly with stale values, so it gets no commands while
+ * the Sentinels may yet report another server. If they report none within two seconds, the replica
+ * serves reads and rejects writes.
  *
- * <p>Who has no right to ROLE, or gets no answer in time, is let through. Thread-safe.
+ * <p>The check passes if the ACL forbids ROLE or the reply times out. Thread-safe.
  */
 final class PrimaryCheck {
   private static final long AGAIN_NANOS = 250_000_000;
 
-  /** How often a replica is asked again. Sentinels learn of a failover within two seconds. */
+  /** Enough retries for the two seconds in which Sentinels learn of a failover. */
   static final int REPLICAS_MAX = 8;
 
   private final Environment environment;
@@ -34,14 +33,14 @@ final class PrimaryCheck {
   private final long answerNanos;
   private final Supplier<CompletionStage<List<byte[]>>> role;
 
-  /** Counts connects, losses and verdicts: what was begun before the last of them is outdated. */
+  /** Incremented by each connect, disconnect and result, which invalidates earlier checks. */
   private final AtomicLong era = new AtomicLong();
 
   /**
-   * Makes a check that has not begun.
+   * Creates the check.
    *
-   * @param answerNanos how long to wait for the answer
-   * @param role asks the server for its role; may throw
+   * @param answerNanos the timeout for ROLE
+   * @param role sends ROLE; may throw
    */
   PrimaryCheck(
       Environment environment,
@@ -63,7 +62,7 @@ final class PrimaryCheck {
     link.lost();
   }
 
-  /** The connection was replaced by one to a server that has been asked already. */
+  /** Skips the check for a new connection whose role has already been verified. */
   void confirmed() {
     era.incrementAndGet();
     link.up();
@@ -99,7 +98,7 @@ final class PrimaryCheck {
     }
   }
 
-  /** Tells whether a reply to ROLE is a replica's. */
+  /** Returns whether a reply to ROLE comes from a replica. */
   static boolean isReplica(List<byte[]> role) {
     return !role.isEmpty() && new String(role.get(0), US_ASCII).equals("slave");
   }

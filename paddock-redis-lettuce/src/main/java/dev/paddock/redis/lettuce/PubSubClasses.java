@@ -46,7 +46,9 @@ final class PubSubClasses {
     }
   }
 
-  /** The JDK caches the class by loader and interfaces, so these must be Lettuce's own. */
+  /**
+   * Generates the proxy class. The JDK caches it by loader and interfaces, which match Lettuce's.
+   */
   static Class<?> proxyClass(boolean cluster) {
     Class<?>[] interfaces =
         cluster

@@ -9,8 +9,8 @@ import io.lettuce.core.resource.Delay;
 import java.time.Duration;
 
 /**
- * 10 milliseconds to one second, growing with the attempts, drawn at random, so that a fleet does
- * not come back all at once and each process still heals by itself soon.
+ * Exponential backoff from 10 ms to one second. Jitter keeps the processes from reconnecting all at
+ * the same time, and the low cap lets each recover quickly.
  */
 final class ReconnectDelay extends Delay {
   private static final long MIN_MILLIS = 10;

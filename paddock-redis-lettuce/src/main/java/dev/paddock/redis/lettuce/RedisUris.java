@@ -21,7 +21,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What the parts of a URI mean to Lettuce. No part of one is ever repeated in a message. */
+/** Parses, validates and copies Lettuce's URIs. Error messages never quote a URI. */
 final class RedisUris {
   private RedisUris() {}
 
@@ -43,7 +43,7 @@ final class RedisUris {
     }
     RedisURI.Builder uri = settings(address).withSentinelMasterId(address.primary());
     address.hosts().forEach(host -> uri.withSentinel(RedisURI.create(host.name(), host.port())));
-    // Repeated, so that it applies to the Sentinels too.
+    // Apply the TLS settings again, so that they cover the Sentinels too.
     return checked(secured(uri, address).build());
   }
 
@@ -81,7 +81,7 @@ final class RedisUris {
         .withVerifyPeer(SslVerifyMode.valueOf(address.verification().name()));
   }
 
-  /** Returns private copies of seed nodes, all with what the first one says but for the host. */
+  /** Copies the seed URIs. All of them get the first URI's settings, except for host and port. */
   static List<RedisURI> seeds(Collection<RedisURI> nodes) {
     List<RedisURI> seeds = new ArrayList<>();
     for (RedisURI node : nodes) {
@@ -116,10 +116,7 @@ final class RedisUris {
         LettuceErrors.INSTANCE);
   }
 
-  /**
-   * Knows the passwords that the URI and its Sentinels have by now, as far as their providers give
-   * them at once.
-   */
+  /** Collects the passwords of a URI and its Sentinels that are available without waiting. */
   static Secrets secrets(RedisURI uri) {
     List<String> passwords = new ArrayList<>();
     collect(uri, passwords);
@@ -129,13 +126,13 @@ final class RedisUris {
     return Secrets.of(passwords);
   }
 
-  @SuppressWarnings("deprecation") // In Lettuce 7.9; its replacement is not in 6.6.
+  @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   private static void collect(RedisURI uri, List<String> passwords) {
     RedisCredentials credentials = null;
     try {
       credentials = uri.getCredentialsProvider().resolveCredentials().toFuture().getNow(null);
     } catch (RuntimeException e) {
-      // Connecting will fail with it; what is not known can't be hidden.
+      // Connecting will report this failure. There is no password to hide.
       return;
     }
     if (credentials != null && credentials.hasPassword() && credentials.getPassword().length > 0) {
@@ -143,7 +140,7 @@ final class RedisUris {
     }
   }
 
-  /** Returns a private copy of a URI that we can connect to: RedisURI is mutable. */
+  /** Validates a URI and returns a copy, because RedisURI is mutable. */
   static RedisURI checked(RedisURI uri) {
     requireNonNull(uri, "uri");
     if (uri.getSentinels().isEmpty() && uri.getSentinelMasterId() == null) {
@@ -178,14 +175,13 @@ final class RedisUris {
     return !uri.getSentinels().isEmpty();
   }
 
-  /** Returns a copy with another time-out, which Lettuce applies to the handshake. */
+  /** Returns a copy with another timeout, which Lettuce applies to the handshake. */
   static RedisURI copy(RedisURI uri, Duration timeout) {
     RedisURI.Builder builder = RedisURI.builder(uri).withTimeout(timeout);
     if (!hasSentinels(uri)) {
       return builder.build();
     }
-    // The builder copies no Sentinels, and gives the primary's TLS settings to those that it is
-    // told.
+    // The builder does not copy Sentinels, and overwrites the TLS settings of any that it is given.
     List<RedisURI> sentinels =
         uri.getSentinels().stream().map(sentinel -> copy(sentinel, timeout)).toList();
     RedisURI copy =

@@ -13,15 +13,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/**
- * Sends reads of values where Lettuce's read setting says, and to the primary when no answer comes
- * from there. Thread-safe.
- */
+/** Routes reads by Lettuce's ReadFrom setting, and falls back to the primary. Thread-safe. */
 final class ReplicaReads implements Call.Owner {
-  /** What a replica that hangs may keep in memory; beyond that the primary is asked at once. */
+  /** The maximum number of pending replica reads. Further reads go straight to the primary. */
   static final int OPEN_MAX = 1_000;
 
-  /** For how long only the primary is asked after a read from elsewhere went unanswered. */
+  /** How long replicas are skipped after a read has timed out. */
   private static final long PAUSE_NANOS = 1_000_000_000;
 
   private final Environment environment;
@@ -30,14 +27,14 @@ final class ReplicaReads implements Call.Owner {
   private final long patienceNanos;
   private final AtomicInteger open = new AtomicInteger();
 
-  /** When a read went unanswered, or a pause before now. */
+  /** When a replica read last timed out. The initial value causes no pause. */
   private volatile long silentAt;
 
   /**
    * Takes over a connection.
    *
-   * @param link leads to the primary, and words failures
-   * @param patienceNanos how long to wait for an answer before the primary is asked
+   * @param link the link to the primary
+   * @param patienceNanos how long to wait for a replica before reading from the primary
    */
   ReplicaReads(
       Environment environment,
@@ -51,11 +48,7 @@ final class ReplicaReads implements Call.Owner {
     this.silentAt = environment.nanoTime() - PAUSE_NANOS;
   }
 
-  /**
-   * Sends a read.
-   *
-   * @param command makes its object, once for each server that it is sent to
-   */
+  /** Sends a read. The function creates a new call for each server that is tried. */
   <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
     if (environment.nanoTime() - silentAt < PAUSE_NANOS) {
       return link.send(command.apply(link));
@@ -106,12 +99,12 @@ final class ReplicaReads implements Call.Owner {
     try {
       connection.<T>dispatch(call);
     } catch (RuntimeException e) {
-      // No server is fit to read from, or the list of servers is just being replaced.
+      // No server matches the ReadFrom setting, or the server list is being replaced.
       call.completeExceptionally(e);
     }
   }
 
-  /** How many commands are without a reply. */
+  /** Returns the number of reads that await a reply. */
   int open() {
     return open.get();
   }

@@ -31,8 +31,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The primary that Sentinels name. Each connection leads to one fixed address, and a failover
- * replaces it. Lettuce's own lookup would believe the first Sentinel, and only at a reconnect.
+ * Follows the primary that the Sentinels report. Each connection has a fixed address, and a
+ * failover replaces it. Lettuce's own lookup trusts the first Sentinel that answers, waits for one
+ * that hangs, and runs only at a reconnect.
  */
 final class SentinelPrimary implements Primary {
   private static final System.Logger log = System.getLogger(Primary.class.getPackageName());
@@ -43,7 +44,7 @@ final class SentinelPrimary implements Primary {
   private final long commandNanos;
   private final SentinelWatch watch;
 
-  /** Keeps the events of a replaced connection from reaching the link after the move. */
+  /** Serializes events, so that those of a replaced connection cannot reach the link. */
   private final Serial serial =
       new Serial(
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));
@@ -54,7 +55,6 @@ final class SentinelPrimary implements Primary {
   private volatile @Nullable Fixed current;
   private volatile boolean closed;
 
-  /** Connects to nothing yet. */
   SentinelPrimary(
       Environment environment,
       RedisClient client,
@@ -92,7 +92,7 @@ final class SentinelPrimary implements Primary {
             });
   }
 
-  /** Starts where Lettuce starts its reconnects, because resolving a host name may block. */
+  /** Connects on Lettuce's reconnect threads, because resolving a host name may block. */
   private CompletionStage<StatefulRedisConnection<byte[], byte[]>> connect(RedisURI uri) {
     return CompletableFuture.completedFuture(uri)
         .thenComposeAsync(
@@ -146,7 +146,7 @@ final class SentinelPrimary implements Primary {
     later(() -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
         (reply, failure) -> {
-          // A user who may not ask has to believe the Sentinels.
+          // If the ACL forbids ROLE, trust the Sentinels.
           if (failure == null
               ? !PrimaryCheck.isReplica(reply)
               : failure instanceof RedisReplyException) {
@@ -164,7 +164,7 @@ final class SentinelPrimary implements Primary {
     current = next;
     check.confirmed();
     if (former.isOpen()) {
-      // The commands that are on their way get their replies.
+      // Give the commands in flight time to get their replies.
       later(() -> retire(former));
     } else {
       retire(former);

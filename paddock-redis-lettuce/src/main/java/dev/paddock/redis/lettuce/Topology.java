@@ -21,10 +21,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 
-/**
- * Who is master of which slot, as Lettuce's client knows it, and the wish to know better.
- * Thread-safe.
- */
+/** Reads and refreshes the slot map of Lettuce's cluster client. Thread-safe. */
 final class Topology {
 
   private static final System.Logger log = System.getLogger(Topology.class.getPackageName());
@@ -40,17 +37,17 @@ final class Topology {
   /**
    * Uses the topology of a client that has connected.
    *
-   * @param refreshed runs after each reading, also one that failed, on Lettuce's thread
+   * @param refreshed runs on a Lettuce thread after each refresh, even a failed one
    */
-  @SuppressWarnings("deprecation") // In Lettuce 7.9; its replacement is not in 6.6.
+  @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   Topology(
       Environment environment, RedisClusterClient client, Secrets secrets, Runnable refreshed) {
-    // An application's client may resolve host names on the thread that asks it.
+    // Use the executor, because an application's client may resolve names on the calling thread.
     this.refresh = new TopologyRefresh(environment, environment.executor(), this::read);
     this.client = client;
     this.secrets = secrets;
     this.refreshed = refreshed;
-    // Lettuce reads the topology by itself, too. It tells before it has taken over what it read.
+    // Lettuce also refreshes by itself, but fires this event before it applies the new topology.
     this.changes =
         client
             .getResources()
@@ -60,7 +57,7 @@ final class Topology {
             .subscribe(event -> refresh());
   }
 
-  /** Returns the master of a slot, null if none is known. */
+  /** Returns the primary of a slot, or null if none is known. */
   @Nullable RedisClusterNode master(int slot) {
     return client.getPartitions().getMasterBySlot(slot);
   }
@@ -85,7 +82,7 @@ final class Topology {
     return names;
   }
 
-  /** Something has changed, it seems. Never blocks. */
+  /** Requests a refresh. Never blocks. */
   void refresh() {
     if (!closed) {
       refresh.request();
@@ -139,7 +136,7 @@ final class Topology {
     return candidates.size() == 1 ? candidates.get(0) : host;
   }
 
-  /** Reads no more; completes, never exceptionally, when the last reading has ended. */
+  /** Stops refreshing. The stage completes normally once the last refresh has ended. */
   CompletionStage<Void> close() {
     closed = true;
     changes.dispose();

@@ -1,21 +1,18 @@
 /**
- * The Lettuce transport: {@link dev.paddock.redis.lettuce.LettuceRedis} makes stores from a URI or
- * from an application's own client; {@link dev.paddock.redis.lettuce.LettuceStoreProvider} does it
- * for {@link dev.paddock.Paddock#connect(String)}. {@link dev.paddock.redis.lettuce.LettuceServers}
- * reaches the single servers behind a URI, for tools. All else is internal.
+ * The Lettuce transport. {@link dev.paddock.redis.lettuce.LettuceRedis} creates stores from a URI
+ * or from an application's client, and {@link dev.paddock.redis.lettuce.LettuceStoreProvider} does
+ * so for {@link dev.paddock.Paddock#connect(String)}. Tools can use {@link
+ * dev.paddock.redis.lettuce.LettuceServers} to reach the individual servers behind a URI.
  *
- * <p>From outside in: {@code LettuceTransport} (one connection for commands), {@code Link} (what
- * happens to commands while that connection is down), {@code SentinelPrimary} (with Sentinels: the
- * connection to the server that they name), {@code PrimaryCheck} (is that server a primary?),
- * {@code ReplicaReads} (GET to replicas, for who asked for it), {@code Call} (one command and its
- * reply), {@code LettucePubSub} (one connection for subscriptions), {@code OwnedClient} (the client
- * that we start and stop ourselves).
+ * <p>Internally, {@code LettuceTransport} sends each command as a {@code Call} through a {@code
+ * Link}, which queues it during a reconnect. {@code SentinelPrimary} and {@code PrimaryCheck}
+ * follow failovers, {@code ReplicaReads} reads from replicas, and {@code LettucePubSub} carries
+ * subscriptions. {@code OwnedClient} configures the clients that Paddock creates.
  *
- * <p>On a cluster: {@code ClusterTransport} (who gets a command, and what an answer means), {@code
- * ClusterNode} (a link and a connection to each node), {@code Topology} (who is master of which
- * slot), {@code ClusterHints} (where subscriptions are).
+ * <p>On a cluster, {@code ClusterTransport} routes commands to a {@code ClusterNode} by the slot
+ * map in {@code Topology}, and {@code ClusterHints} manages subscriptions.
  *
- * <p>{@code ConnectionGuard} closes silent connections, {@code ChannelTracker} keeps the shutdown
+ * <p>{@code ConnectionGuard} closes dead connections, {@code ChannelTracker} keeps the shutdown
  * quiet, and {@code PubSubClasses} loads the pub/sub classes ahead of the first wait.
  */
 @NullMarked

@@ -34,17 +34,19 @@ public final class AnyShard {
   private volatile int lastAnswered;
 
   /**
-   * Sends nothing yet.
+   * Creates a sender.
    *
-   * @param keys one for each shard to try
-   * @param timer runs a task after so many nanoseconds
+   * @param keys a key in each shard to try
+   * @param timer runs a task after a delay in nanoseconds
    */
   public AnyShard(List<String> keys, ObjLongConsumer<Runnable> timer) {
     this.keys = keys;
     this.timer = timer;
   }
 
-  /** Returns the first answer, which may be a refusal, or else the last failure. */
+  /**
+   * Returns the first reply, even an error reply. If no shard replies, returns the last failure.
+   */
   public <T> CompletionStage<T> ask(Function<byte[], CompletionStage<T>> command) {
     Question<T> question = new Question<>(command);
     question.askNext();

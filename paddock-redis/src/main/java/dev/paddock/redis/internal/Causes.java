@@ -8,17 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Why something failed, as far as exceptions tell. */
+/** Searches the causes and suppressed exceptions of a failure. */
 public final class Causes {
   private Causes() {}
 
   /**
-   * Lists a failure and what caused it, the failure first; then what its parts have suppressed,
-   * with causes. A client that tries all addresses of a name, or asks all nodes for a topology,
-   * suppresses all failures but one.
-   *
-   * @param failed the failure
-   * @return each once
+   * Lists a failure and its causes, and then their suppressed exceptions, without duplicates. A
+   * client that tries several addresses or nodes reports all but one failure as suppressed.
    */
   public static List<Throwable> of(Throwable failed) {
     List<Throwable> chain = new ArrayList<>();
@@ -37,14 +33,7 @@ public final class Causes {
     }
   }
 
-  /**
-   * Finds the first failure of a type.
-   *
-   * @param <T> the type
-   * @param chain the failures
-   * @param type the type
-   * @return the failure; null if there is none
-   */
+  /** Returns the first exception of the given type, or null. */
   public static <T extends Throwable> @Nullable T first(List<Throwable> chain, Class<T> type) {
     for (Throwable each : chain) {
       if (type.isInstance(each)) {

@@ -7,7 +7,7 @@ package dev.paddock.redis.internal;
 /** Receives the messages of one pub/sub channel. */
 @FunctionalInterface
 public interface ChannelListener {
-  /** Takes a message; an empty one means that messages may have been missed. */
+  /** Receives a message. An empty one means that messages may have been missed. */
   void message(byte[] message);
 
   /**

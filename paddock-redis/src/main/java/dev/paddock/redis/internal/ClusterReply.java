@@ -9,42 +9,36 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What an error reply means for a command on a cluster.
+ * An error reply, classified for cluster routing.
  *
- * @param host where MOVED and ASK send the command; empty if that is the host that answered, or for
- *     other kinds
- * @param port its port; 0 if the reply names none
+ * @param host the target of MOVED or ASK; empty for the host that replied, and for other kinds
+ * @param port the target's port, or 0 if the reply names none
  */
 public record ClusterReply(Kind kind, String host, int port) {
-  /** What it means. */
+  /** The kinds of errors that routing distinguishes. */
   public enum Kind {
     /** Another node has the slot. */
     MOVED,
-    /** Another node has these keys; the slot is on its way there. */
+    /** The slot is migrating, and these keys are already on the other node. */
     ASK,
-    /** The slot is on its way, and the keys are at both ends of it. */
+    /** The slot is migrating, and the keys are split between the two nodes. */
     LATER,
-    /** The slot has no master, or this is no longer it, or not yet in touch with the others. */
+    /** The slot has no primary, or this node was demoted or cannot reach the others. */
     MASTER_CHANGES,
-    /** Nothing that has to do with the cluster. */
+    /** An error that is unrelated to routing. */
     OTHER
   }
 
   private static final Pattern REDIRECT = Pattern.compile("(MOVED|ASK) \\d{1,5} (.*):(\\d{1,5})");
 
-  /** Anywhere, for a script's error carries that of the command that was refused in it. */
+  /** Matches anywhere, because a script's error wraps that of the failed command. */
   private static final Pattern READ_ONLY =
       Pattern.compile("(?<![A-Za-z0-9_])READONLY(?![A-Za-z0-9_])");
 
-  /** The scripts' mark for an error after which something has been written. */
+  /** The prefix that a script adds to an error if it has already written something. */
   private static final Pattern PARTIAL =
       Pattern.compile("(?<![A-Za-z0-9_])PARTIAL(?![A-Za-z0-9_])");
 
-  /**
-   * Reads an error reply.
-   *
-   * @return what it means
-   */
   public static ClusterReply of(RedisReplyException error) {
     String text = String.valueOf(error.getMessage());
     Matcher redirect = REDIRECT.matcher(text);

@@ -38,12 +38,12 @@ public final class ConnectionPolicy {
     return error.startsWith("NOAUTH") || error.startsWith("WRONGPASS");
   }
 
-  /** The longest that a connection is kept while it owes a reply and delivers nothing. */
+  /** Returns how long a connection with pending commands may be silent before it is closed. */
   public static long silenceLimitNanos(long commandNanos) {
     return Math.max(MIN_SILENCE_NANOS, SILENT_TIMEOUTS * commandNanos);
   }
 
-  /** Claims a reconnect. They are rate-limited, since the endpoint may lead to the same server. */
+  /** Returns whether to reconnect now. This is rate-limited, as it may reach the same server. */
   public boolean tryReconnect() {
     long before = reconnectedAt.get();
     long now = environment.nanoTime();

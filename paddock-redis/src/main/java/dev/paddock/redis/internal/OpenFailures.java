@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Says why a store could not be opened: which server, what happened, what to do. */
+/** Builds the error messages for a store that cannot be opened, with the cause and a remedy. */
 public final class OpenFailures {
   /** Recognizes the exceptions of a client library. */
   public interface ClientErrors {
@@ -55,7 +55,7 @@ public final class OpenFailures {
     this.client = client;
   }
 
-  /** Reports an unsuitable server; the text follows its name. */
+  /** Reports an unsuitable server. The text is appended to the server's name. */
   public StoreException unsuitable(String text) {
     return new StoreException(server + text, null, false);
   }
@@ -183,12 +183,12 @@ public final class OpenFailures {
         .anyMatch(
             each ->
                 says(each, "closed prematurely")
-                    // Lettuce, if the connection had closed by the time that it looked.
+                    // Lettuce reports this if the connection closed before the handshake began.
                     || says(each, "RedisHandshakeHandler not registered")
                     || says(each, "Unexpected end of stream"));
   }
 
-  /** Says why one more connection of an open store could not be made. */
+  /** Describes why a store that is already open could not open another connection. */
   public static String connectFailure(Throwable failed, Secrets secrets) {
     List<Throwable> chain = Causes.of(failed);
     SSLException tls = Causes.first(chain, SSLException.class);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks how long one server has been silent. Thread-safe.
  *
- * <p>Redis builds the replies to everything that it has read before it sends any of them. Silence
- * is therefore excused for up to three extra timeouts while the replies may be very large.
+ * <p>Redis builds the replies to everything that it has read before it sends any of them. While
+ * very large replies are expected, the server therefore gets up to three extra timeouts.
  */
 public final class Progress {
   private static final long BYTES_PER_TIMEOUT = 128L << 20;
@@ -30,7 +30,7 @@ public final class Progress {
   private volatile long sinceNanos;
   private volatile int lastValueBytes;
 
-  /** The supplier counts the commands that await a reply. */
+  /** Creates a tracker. {@code pending} supplies the number of commands that await a reply. */
   public Progress(Environment environment, long timeoutNanos, IntSupplier pending) {
     this.environment = environment;
     this.timeoutNanos = timeoutNanos;
@@ -50,7 +50,7 @@ public final class Progress {
     }
   }
 
-  /** Records an MGET until it ends. */
+  /** Allows extra time for a large MGET, until its reply arrives. */
   public void awaitBulk(int keys, CompletionStage<?> reply) {
     long bytes = keys * ASSUMED_VALUE_BYTES;
     if (bytes < BYTES_PER_TIMEOUT) {
@@ -63,13 +63,13 @@ public final class Progress {
     reply.whenComplete((values, error) -> bulkBytes.addAndGet(-bytes));
   }
 
-  /** Returns for how many timeouts beyond the first silence is currently excused. */
+  /** Returns how many extra timeouts the server gets for the expected size of its replies. */
   public int extraTimeouts() {
     long bytes = bulkBytes.get() + (long) pending.getAsInt() * lastValueBytes;
     return (int) Math.min(MAX_EXTRA_TIMEOUTS, bytes / BYTES_PER_TIMEOUT);
   }
 
-  /** Returns the silence that is not excused. */
+  /** Returns how long the server has been silent, minus the extra timeouts. */
   public long silentNanos() {
     long excused = extraTimeouts() * timeoutNanos;
     long now = environment.nanoTime();

@@ -28,13 +28,13 @@ public interface PubSubConnection {
 
     void message(byte[] channel, byte[] message);
 
-    /** The server has confirmed a subscription, or has ended one. */
+    /** Called when the server has confirmed or ended a subscription. */
     void confirmed(byte[] channel, boolean subscribed);
 
-    /** The server has answered the last command for a channel with an error. */
+    /** Called when the server has answered the last command for a channel with an error. */
     void rejected(byte[] channel, String error);
 
-    /** The connection is lost or could not be opened. Only the first call counts. */
+    /** Called when the connection is lost or could not be opened. Only the first call counts. */
     void failed(@Nullable Throwable cause);
   }
 }

@@ -34,7 +34,7 @@ public record RedisAddress(
     int database,
     @Nullable String primary,
     Map<String, String> parameters) {
-  /** Why a list of seed nodes takes no database number. */
+  /** The error message for a list of seed nodes with a database number. */
   public static final String CLUSTER_DATABASE =
       "a cluster has only database 0, except on Valkey 9 with cluster-databases: give a single node there";
 

@@ -12,13 +12,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads URIs without ever repeating them: an unencoded {@code /}, {@code ?}, {@code #} or {@code @}
- * in a password moves its rest into the path, the query, the fragment or the host, so no part of a
- * URI that did not parse is fit to be shown, and neither is the exception of the parser, whose
- * message holds all of it.
+ * Client-independent helpers for the text of Redis URIs.
  *
- * <p>What a URI means to a client is for the transport to say; here is what all of them have in
- * common.
+ * <p>Errors never quote any part of a URI, or a parser's exception. An unencoded {@code /}, {@code
+ * ?}, {@code #} or {@code @} can move part of a password into any other component.
  */
 public final class RedisUriText {
   private static final String ADVICE =
@@ -45,11 +42,7 @@ public final class RedisUriText {
     return uri.replaceFirst("(?i)^valkey", "redis");
   }
 
-  /**
-   * Tells whether a URI names a server, Sentinels, or nodes of a cluster.
-   *
-   * @return true for the schemes of {@link dev.paddock.Paddock#connect}
-   */
+  /** Returns whether a URI has a scheme that {@link dev.paddock.Paddock#connect} accepts. */
   public static boolean hasOurScheme(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, "redis://", 0, 8)
@@ -57,22 +50,12 @@ public final class RedisUriText {
         || hasSentinelScheme(uri);
   }
 
-  /**
-   * Tells whether a URI names Sentinels.
-   *
-   * @return true for {@code redis-sentinel://} and {@code rediss-sentinel://}
-   */
   public static boolean hasSentinelScheme(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, SENTINEL_SCHEME, 0, SENTINEL_SCHEME.length())
         || uri.regionMatches(true, 0, SENTINEL_TLS_SCHEME, 0, SENTINEL_TLS_SCHEME.length());
   }
 
-  /**
-   * Tells whether a URI names the independent servers of a Redlock.
-   *
-   * @return true for {@code redlock://} and {@code redlocks://}
-   */
   public static boolean hasRedlockScheme(String typed) {
     String uri = normalized(typed);
     return uri.regionMatches(true, 0, REDLOCK_SCHEME, 0, REDLOCK_SCHEME.length())
@@ -84,15 +67,13 @@ public final class RedisUriText {
   }
 
   /**
-   * Adds what was given beside a URI: a user if it names none, a password if it holds none. A name
-   * without a colon is the user here; clients take it for the password.
+   * Adds a user and password to a URI, where it lacks them. A name without a colon counts as the
+   * user here, although clients treat it as the password.
    *
-   * @param typed a URI, well-formed or not
-   * @param user null for none
+   * @param typed a URI, which may be malformed
    * @param password null or empty for none
-   * @return the URI with user and password; the same if nothing is to be added
-   * @throws IllegalArgumentException if there are two users, or one without a password, whom a
-   *     client would silently take for the default user
+   * @throws IllegalArgumentException if there are two different users, or a user without a
+   *     password, for which a client would silently use the default user
    */
   public static String withCredentials(
       String typed, @Nullable String user, @Nullable String password) {
@@ -132,18 +113,14 @@ public final class RedisUriText {
     return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
-  /**
-   * Tells whether a URI names several nodes, as the seed nodes of a cluster.
-   *
-   * @return true if its hosts are a list, and no Sentinels
-   */
+  /** Returns whether a URI lists several seed nodes of a cluster. */
   public static boolean isList(String text) {
     return hasOurScheme(text)
         && !hasSentinelScheme(text)
         && authority(normalized(text)).indexOf(',') >= 0;
   }
 
-  /** Hosts and ports: what is between the last {@code @} and the path or the query. */
+  /** Returns the hosts and ports, between the last {@code @} and the path or query. */
   private static String authority(String text) {
     int from = text.indexOf("://") + 3;
     return text.substring(Math.max(from, text.lastIndexOf('@') + 1), end(text));
@@ -158,21 +135,12 @@ public final class RedisUriText {
     return end;
   }
 
-  /**
-   * Makes the exception for a URI that can't be used.
-   *
-   * @param what what is wrong with it, without any part of it
-   * @return the exception
-   */
+  /** Creates the exception for a malformed URI. The reason must not quote any part of the URI. */
   public static IllegalArgumentException malformed(String what) {
     return new IllegalArgumentException("malformed Redis URI: " + what + ADVICE);
   }
 
-  /**
-   * Writes host and port.
-   *
-   * @return {@code host:port}, IPv6 addresses in brackets
-   */
+  /** Formats {@code host:port}, with an IPv6 address in brackets. */
   public static String address(String host, int port) {
     boolean bareIpv6 = host.indexOf(':') >= 0 && !host.startsWith("[");
     return (bareIpv6 ? "[" + host + "]" : host) + ":" + port;

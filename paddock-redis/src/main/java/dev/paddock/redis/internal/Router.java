@@ -34,12 +34,16 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Retries end within a command timeout of the first failure, so time spent in a queue does not
- * count. Every script may safely run twice or late.
+ * count. Every script may safely run twice or late. PARTIAL, LOADING, BUSY, OOM and NOPERM are not
+ * retried. TRYAGAIN is normal for a fill during a slot migration, since one of its keys is missing.
+ *
+ * <p>A retry must know whether the command may have run, how much time is left and which server
+ * answered. Lettuce's routing exposes none of that, and queues for a dead node indefinitely.
  *
  * @param <N> the client's handle of a server
  */
 public final class Router<N> {
-  /** Leaves time for the caller to learn the cause before its own timeout. */
+  /** The share of the command timeout for retries. The rest lets the caller see the real error. */
   private static final double RETRY_SHARE = 0.9;
 
   private static final int MAX_HOPS = 5;
@@ -77,11 +81,11 @@ public final class Router<N> {
   /** How a command is sent. */
   public enum Mode {
     PLAIN,
-    /** After ASKING. */
+    /** Preceded by ASKING. */
     ASKING,
     /**
-     * After ASKING, with the second of two keys as the last argument. The old primary has said that
-     * it has neither key, but the new one refuses two keys unless both exist.
+     * Preceded by ASKING, with the second of two keys as the last argument. The old primary has
+     * said that it has neither key, but the new one refuses two keys unless both exist.
      */
     ASKING_ONE_KEY
   }

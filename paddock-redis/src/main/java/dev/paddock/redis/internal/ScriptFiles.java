@@ -36,7 +36,7 @@ public final class ScriptFiles {
     return withPositions(resource(file).replace("-- commands.lua\n", COMMANDS));
   }
 
-  /** Leaves unknown names as they are, so that the scripts' lint reports them as globals. */
+  /** Replaces field names with positions. Unknown names stay, so the script lint reports them. */
   static String withPositions(String source) {
     StringBuilder text = new StringBuilder(source.length());
     int copied = 0;

@@ -14,14 +14,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps passwords out of exceptions that others made: a server (or a proxy in front of it) that
- * does not know HELLO or AUTH answers with the arguments, password included, and the client carries
- * that answer along as a message, a cause or a suppressed exception.
+ * Keeps passwords out of error messages. A server or proxy that does not know HELLO or AUTH echoes
+ * the arguments, and the client puts that reply in a message, cause or suppressed exception.
  *
- * <p>Passwords that an application's credentials provider hands out later are not known here.
+ * <p>Passwords that a credentials provider supplies later are not known here.
  */
 public final class Secrets {
-  /** Stands for a text that holds a password. */
+  /** Replaces any text that contains a password. */
   public static final String HIDDEN =
       "the reason is not shown, because its text holds the password";
 
@@ -31,40 +30,22 @@ public final class Secrets {
     this.passwords = passwords;
   }
 
-  /**
-   * Knows no password: an application's client keeps its own.
-   *
-   * @return what hides nothing
-   */
+  /** Returns an instance that hides nothing, for a client whose passwords are not accessible. */
   public static Secrets unknown() {
     return new Secrets(List.of());
   }
 
-  /**
-   * Knows these passwords.
-   *
-   * @param passwords empty ones do not count
-   * @return what hides them
-   */
+  /** Returns an instance that hides these passwords. Empty ones are ignored. */
   public static Secrets of(Collection<String> passwords) {
     return new Secrets(passwords.stream().filter(password -> !password.isEmpty()).toList());
   }
 
-  /**
-   * Returns the exception if nothing in it holds the password.
-   *
-   * @return the exception, or null
-   */
+  /** Returns the exception, or null if any part of it contains a password. */
   public @Nullable Throwable causeOrNull(Throwable thrown) {
     return leaks(thrown, Collections.newSetFromMap(new IdentityHashMap<>())) ? null : thrown;
   }
 
-  /**
-   * Returns what an exception says in one line, without the password.
-   *
-   * @return type and message of what is inside of wrappers, or {@link #HIDDEN}; plain words where
-   *     nobody listens
-   */
+  /** Describes the unwrapped exception in one line, or returns {@link #HIDDEN} for a password. */
   public String summary(Throwable thrown) {
     Throwable failed = Completions.unwrapAll(thrown);
     String message = failed.getMessage();
@@ -79,11 +60,7 @@ public final class Secrets {
     return shown(text);
   }
 
-  /**
-   * Returns the text, or a remark in its place if it holds the password.
-   *
-   * @return the text, or {@link #HIDDEN}
-   */
+  /** Returns the text, or {@link #HIDDEN} if it contains a password. */
   public String shown(String text) {
     return leaks(text) ? HIDDEN : text;
   }

@@ -27,7 +27,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If they disagree, the highest configuration epoch wins, as it does among the Sentinels. With
  * equal or unknown epochs, the answer that changed last wins, and then the first Sentinel's.
- * Decision 0156 says why nothing subscribes.
+ *
+ * <p>Polling is necessary because, after SENTINEL FAILOVER, the old primary keeps acting as one for
+ * ten seconds or more. Subscribing to {@code +switch-master} would gain at most 250 ms, and could
+ * not replace the poll: the leader sends it only after reconfiguring the other replicas, a
+ * disconnect loses it, and an ACL may forbid it.
  */
 public final class SentinelWatch {
   private static final System.Logger log = System.getLogger("dev.paddock.redis");
@@ -64,7 +68,7 @@ public final class SentinelWatch {
   private final CompletableFuture<Host> first = new CompletableFuture<>();
   private volatile boolean closed;
 
-  // Only tasks of the serial use these, and the fields of the pollers.
+  // Only serialized tasks access these fields and those of the pollers.
   private @Nullable Function<Host, CompletionStage<?>> move;
   private @Nullable Host current;
   private @Nullable Host refused;
@@ -92,10 +96,10 @@ public final class SentinelWatch {
   }
 
   /**
-   * Moves the store from now on, one move at a time.
+   * Registers the callback that switches the store to a new primary. Its calls never overlap.
    *
-   * @param move must not block or throw. It fails if the server is a replica or can't be reached,
-   *     and is then tried again
+   * @param move must not block or throw. Its stage fails if the server is a replica or is
+   *     unreachable, and the switch is then retried
    */
   public void follow(Function<Host, CompletionStage<?>> move) {
     serial.execute(() -> this.move = move);
@@ -201,7 +205,7 @@ public final class SentinelWatch {
     return new String(bytes, UTF_8);
   }
 
-  /** Each Sentinel is polled by itself, so one that hangs delays no other. */
+  /** Polls one Sentinel independently, so that a hung Sentinel does not delay the others. */
   private final class Poller {
     final Sentinel sentinel;
     boolean heardOf;
@@ -224,7 +228,7 @@ public final class SentinelWatch {
           .whenComplete((said, failed) -> run(() -> polled(said, failed)));
     }
 
-    /** The address in this second reply is of no use: it stays the old one during a failover. */
+    /** Reads the epoch with SENTINEL MASTER. That reply's address is stale during a failover. */
     private CompletionStage<@Nullable Answer> withEpoch(
         @Nullable Host primary, @Nullable Answer known) {
       if (primary == null || (known != null && known.primary().equals(primary))) {

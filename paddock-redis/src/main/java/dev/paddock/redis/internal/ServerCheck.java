@@ -14,13 +14,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks at connect, and what they found. Features are probed, because compatible servers
- * report arbitrary versions. A probe that the ACL forbids is skipped.
+ * Checks at startup that a server is suitable, and holds the result. Features are probed, because
+ * compatible servers report arbitrary versions. A probe that the ACL forbids is skipped.
  *
  * @param version null if the server does not report one
  */
 public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
-  /** Writes nothing. {@code set_repl} fails where a script may not write after reading TIME. */
+  /** A script that writes nothing. {@code set_repl} fails if scripts may not write after TIME. */
   public static final String PROBE =
       """
     local time = redis.pcall('TIME')
@@ -99,7 +99,7 @@ public record ServerCheck(@Nullable ServerVersion version, boolean cluster) {
     }
   }
 
-  /** Version 7 added sharded pub/sub, and answers ASK only if all keys of a command have moved. */
+  /** Checks for Redis 7, which has sharded pub/sub and answers ASK only if all keys have moved. */
   public boolean isVersion7() {
     return version != null && version.major() >= 7;
   }

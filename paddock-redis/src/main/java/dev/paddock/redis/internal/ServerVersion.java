@@ -9,20 +9,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server says of its version. Valkey says {@code redis_version:7.2.4} besides its own.
+ * The version that a server reports. Valkey reports {@code redis_version:7.2.4} for compatibility.
  *
- * @param text as the server wrote it
+ * @param text the unparsed version
  */
 public record ServerVersion(String text, int major, int minor) {
 
   private static final Pattern NUMBERS = Pattern.compile("^(\\d{1,9})\\.(\\d{1,9})");
   private static final Pattern IN_INFO = Pattern.compile("(?m)^redis_version:([^\r\n]*)");
 
-  /**
-   * Finds the version that a text begins with.
-   *
-   * @return the version; null if the text begins with none
-   */
+  /** Parses the version at the start of the text. Returns null if there is none. */
   public static @Nullable ServerVersion parse(String text) {
     Matcher numbers = NUMBERS.matcher(text);
     return numbers.find()
@@ -31,11 +27,7 @@ public record ServerVersion(String text, int major, int minor) {
         : null;
   }
 
-  /**
-   * Finds the version in a reply to INFO.
-   *
-   * @return the version; null if there is none
-   */
+  /** Parses the version in a reply to INFO. Returns null if there is none. */
   public static @Nullable ServerVersion inInfo(String info) {
     Matcher line = IN_INFO.matcher(info);
     return line.find() ? parse(line.group(1).trim()) : null;

@@ -84,7 +84,7 @@ public final class SlotSubscriptions<N> {
     private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
     private final ShortLock own = new ShortLock();
 
-    // Under the lock.
+    // Guarded by the lock.
     private long joins;
     private @Nullable N at;
     private @Nullable HintSubscription current;
@@ -225,7 +225,7 @@ public final class SlotSubscriptions<N> {
       }
     }
 
-    /** Joins elsewhere if the slot has another master now. */
+    /** Resubscribes if the slot has a new primary. */
     void follow() {
       N master = servers.primary(slot);
       if (master == null) {

@@ -26,7 +26,7 @@ public final class SubscriptionLog {
   private final OpenFailures.ClientErrors client;
   private final Map<String, Long> warnedAt = new ConcurrentHashMap<>();
 
-  /** The server's name begins each message, as in "Redis at host:6379". */
+  /** Creates a log whose messages call the server by the given name, as in "Redis at host:6379". */
   public SubscriptionLog(
       Environment environment, String server, Secrets secrets, OpenFailures.ClientErrors client) {
     this.environment = environment;
@@ -55,7 +55,7 @@ public final class SubscriptionLog {
             + secrets.shown(error));
   }
 
-  /** Takes the number of connections in a row that ended without a subscription. */
+  /** Logs a failure. {@code inARow} counts consecutive connections that never subscribed. */
   void connectionFailed(@Nullable Throwable cause, int inARow) {
     List<Throwable> chain = cause == null ? List.of() : Causes.of(cause);
     // The store reports an outage itself.
@@ -75,7 +75,7 @@ public final class SubscriptionLog {
   private boolean isOutage(Throwable cause) {
     return client.isTimeout(cause)
         || cause instanceof UnknownHostException
-        // Its subclasses are failures to connect; the class itself is a reset.
+        // Subclasses of SocketException are failed connects. The class itself means a reset.
         || (cause instanceof SocketException && cause.getClass() != SocketException.class);
   }
 

@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Subscriptions {
   /*
-   * A topic is a channel that has listeners, or that the server has yet to forget. settle() compares
-   * what is wanted with what the server has confirmed, and has at most one command per topic in
-   * flight. So commands need no order among threads, and the last wish wins.
+   * A topic is a channel that has listeners or is still subscribed on the server. settle() compares
+   * the wanted state with the confirmed one, and keeps at most one command per topic in flight. So
+   * threads need not order their commands, and the latest wanted state wins.
    *
-   * A lost connection is replaced after a backoff, which only a lasting connection resets. The new
-   * one knows no channel. A listener whose ready() completed before the confirmation then gets an
-   * empty message, because it may have missed some.
+   * A lost connection is replaced after a backoff, which only a long-lived connection resets. The
+   * new connection subscribes to every channel again. A listener whose ready() completed before the
+   * confirmation then gets an empty message, because it may have missed some.
    *
-   * Neither the client nor a listener nor the completion of a stage runs under the lock. It is a
-   * monitor because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
+   * Client calls, listeners and stage completions run outside the lock. The lock is a monitor
+   * because event loops contend for it, and BlockHound rejects a parked ReentrantLock.
    */
   private static final byte[] NOTHING = {};
   private static final long BACKOFF_MIN_NANOS = 20_000_000;
@@ -65,7 +65,7 @@ public final class Subscriptions {
   private boolean closed;
 
   /**
-   * Opens no connection yet.
+   * Creates an instance without connecting.
    *
    * @param readyNanos how long {@code ready()} waits for the server's confirmation
    */
@@ -212,7 +212,7 @@ public final class Subscriptions {
     }
   }
 
-  /** Counts the channels that are wanted, or that the server has yet to forget. */
+  /** Counts the channels that have listeners or are still subscribed on the server. */
   public int size() {
     return topics.size();
   }
@@ -283,7 +283,7 @@ public final class Subscriptions {
     }
   }
 
-  /** One connection. Whatever it reports after it was replaced changes nothing. */
+  /** Handles the events of one connection, whose state is ignored once it has been replaced. */
   private final class Session implements PubSubConnection.Events {
     // Guarded by the lock.
     @Nullable PubSubConnection connection;
@@ -366,7 +366,7 @@ public final class Subscriptions {
           // The server may go on sending, but subscribing twice does no harm.
           topic.state = State.UNSUBSCRIBED;
         } else if (state == State.SUBSCRIBING) {
-          // Listeners that were once confirmed rely on the channel, and would not ask again.
+          // Keep retrying a channel that once worked, because its listeners won't resubscribe.
           if (elsewhere || (error.startsWith("NOPERM") && !topic.wasConfirmed)) {
             ended = drop(topic);
           } else {

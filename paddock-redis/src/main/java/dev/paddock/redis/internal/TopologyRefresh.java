@@ -24,7 +24,7 @@ public final class TopologyRefresh {
   private final Supplier<CompletionStage<?>> read;
   private final AtomicInteger requests = new AtomicInteger();
 
-  /** The read starts on the executor and reports its own failures. */
+  /** Creates an instance. {@code read} starts on the executor and must report its own failures. */
   public TopologyRefresh(
       Environment environment, Executor executor, Supplier<CompletionStage<?>> read) {
     this.environment = environment;
@@ -32,7 +32,7 @@ public final class TopologyRefresh {
     this.read = read;
   }
 
-  /** For a read that blocks. */
+  /** Creates an instance for a blocking read. */
   public static TopologyRefresh blocking(
       Environment environment, Executor executor, Runnable read) {
     return new TopologyRefresh(

@@ -8,7 +8,7 @@ import dev.paddock.spi.ShortLock;
 import reactor.blockhound.BlockHound;
 import reactor.blockhound.integration.BlockHoundIntegration;
 
-/** Allows the calls that BlockHound takes for blocking although they wait for no I/O. */
+/** Allows the calls that BlockHound reports as blocking although they wait for no I/O. */
 public final class BlockHoundRules implements BlockHoundIntegration {
   private static final String ENVIRONMENT = "dev.paddock.internal.SystemEnvironment";
 
