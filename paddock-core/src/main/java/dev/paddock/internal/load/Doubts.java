@@ -65,9 +65,10 @@ public final class Doubts {
     }
     return "a key was deleted before its expiry, and Paddock did not see the delete."
         + " Other code may have deleted it, or Redis may have evicted it to free memory."
-        + " Such a key is in doubt for an hour, so its loads are confirmed."
+        + " Such a key is in doubt for an hour: its loads are confirmed, and read-write"
+        + " transactions now load it for themselves, unless Spring would share the load too."
         + " Confirming all loads would also cover keys that are not in doubt yet, but a herd would"
-        + " load twice, and callers in read-write transactions would each load for themselves."
+        + " load twice, and read-write transactions would load every key for themselves."
         + " To do so, use "
         + alwaysSetting.get();
   }

@@ -52,6 +52,7 @@ final class UnseenDeleteNoteTest {
     assertThat(log).containsExactly("INFO Cache adopted: " + app.coordinator.unseenDeleteNote());
     assertThat(log.get(0))
         .hasLineCount(1)
+        .contains("transactions now load it for themselves")
         .contains("Redis may have evicted it", "not in doubt yet", "load twice", "read-write")
         .endsWith(" .confirmLoads(ConfirmLoads.ALWAYS)")
         .doesNotContain("user:");

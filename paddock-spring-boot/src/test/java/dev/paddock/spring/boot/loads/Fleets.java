@@ -29,6 +29,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.RedisTemplate;
 import org.springframework.data.redis.serializer.RedisSerializer;
@@ -51,6 +52,9 @@ final class Fleets implements AutoCloseable {
     TRANSACTION_AWARE,
     NOT_ADAPTIVE,
     ALWAYS,
+    /** A {@code sync} method on the locking writer. */
+    LOCKING,
+    ALWAYS_LOCKING,
     NEVER,
     CUSTOM_WRITER,
     ALWAYS_CUSTOM_WRITER,
@@ -62,7 +66,7 @@ final class Fleets implements AutoCloseable {
         case JEDIS, JEDIS_CLUSTER -> List.of(USE_JEDIS);
         case NOT_ADAPTIVE -> List.of("paddock.defaults.adaptive-waiting=false");
         case NEVER -> List.of("paddock.defaults.confirm-loads=never");
-        case ALWAYS, ALWAYS_CUSTOM_WRITER -> List.of(CONFIRM_ALWAYS);
+        case ALWAYS, ALWAYS_CUSTOM_WRITER, ALWAYS_LOCKING -> List.of(CONFIRM_ALWAYS);
         case ALWAYS_COORDINATED -> List.of(CONFIRM_ALWAYS, "paddock.defaults.coordinate=true");
         default -> List.of();
       };
@@ -165,6 +169,11 @@ final class Fleets implements AutoCloseable {
 
   private static Consumer<AnnotationConfigApplicationContext> manager(Front front) {
     return switch (front) {
+      case LOCKING, ALWAYS_LOCKING ->
+          Instance.manager(
+              factory ->
+                  RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(factory))
+                      .build());
       case TRANSACTION_AWARE ->
           Instance.manager(
               factory -> RedisCacheManager.builder(factory).transactionAware().build());
@@ -193,7 +202,8 @@ final class Fleets implements AutoCloseable {
     Runnable evict = () -> app.cache("books").evict(id);
     Runnable delete = () -> Templates.plain(app).delete("books::" + id);
     return switch (front) {
-      case SYNC -> new Access(app, query -> app.library.sync(id, query), evict, delete);
+      case SYNC, LOCKING, ALWAYS_LOCKING ->
+          new Access(app, query -> app.library.sync(id, query), evict, delete);
       case ASIDE -> access(app, Templates.aside(app, Templates.plain(app)), id);
       case TRANSACTIONAL_ASIDE -> access(app, Templates.aside(app, transactional(app)), id);
       case ALWAYS_INTERCEPTED_ASIDE ->

@@ -13,6 +13,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Library.Query;
+import dev.paddock.spring.boot.internal.Capabilities;
 import dev.paddock.spring.boot.loads.Fleets.Access;
 import dev.paddock.spring.boot.loads.Fleets.FleetKey;
 import dev.paddock.spring.boot.loads.Fleets.Front;
@@ -71,7 +72,15 @@ final class KeysInDoubtIT {
 
   /** The fronts whose values Paddock stores itself, and that can have keys in doubt. */
   static Stream<Front> fronts() {
-    return EnumSet.range(Front.LETTUCE, Front.ALWAYS).stream();
+    return EnumSet.range(Front.LETTUCE, Front.ALWAYS).stream()
+        .filter(front -> sharedBySpring().noneMatch(front::equals));
+  }
+
+  /** The fronts on which plain Spring lets callers share a load. */
+  static Stream<Front> sharedBySpring() {
+    return Capabilities.WRITER_LOADS
+        ? Stream.of(Front.LOCKING)
+        : Stream.of(Front.LOCKING, Front.SYNC);
   }
 
   static Stream<Arguments> frontsAndInstances() {
@@ -424,6 +433,32 @@ final class KeysInDoubtIT {
                   });
           assertThat(waiters).extracting(CompletableFuture::join).containsOnly("uncommitted");
         });
+  }
+
+  @ParameterizedTest
+  @MethodSource("sharedBySpring")
+  void herdOfTransactions_whereSpringWouldShareTheLoad_sharesAConfirmingLoad(Front front) {
+    FleetKey key = evictedKeyInDoubt(front);
+    Held first = loadInTransaction(key.here(), "first", true);
+    Query query = counting("confirmed");
+    var others = herd(5, i -> TRANSACTION.execute(status -> key.on(i).read(query)));
+    key.awaitWaiters(5);
+
+    first.end();
+
+    assertThat(others).extracting(CompletableFuture::join).containsOnly("confirmed 1");
+  }
+
+  @Test
+  void transaction_onTheLockingWriterWithoutSync_runsItsOwnMethod() {
+    FleetKey key = evictedKeyInDoubt(Front.LOCKING);
+    Held reader = load(key.here(), "old");
+
+    String own =
+        TRANSACTION.execute(status -> key.here().app().library.find(key.id(), () -> "new"));
+
+    assertThat(own).isEqualTo("new");
+    assertThat(reader.end()).isEqualTo("old");
   }
 
   private FleetKey cachedKey(Front front) {

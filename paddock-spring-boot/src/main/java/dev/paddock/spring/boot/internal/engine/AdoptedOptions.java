@@ -97,7 +97,7 @@ public final class AdoptedOptions {
     return hasMaxWait;
   }
 
-  ConfirmLoads confirmLoads() {
+  public ConfirmLoads confirmLoads() {
     return get(CacheSettings::getConfirmLoads).orElse(ConfirmLoads.AUTO);
   }
 
