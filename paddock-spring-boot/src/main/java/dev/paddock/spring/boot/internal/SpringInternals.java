@@ -163,19 +163,12 @@ public final class SpringInternals {
 
   /** Returns the batch size with which a writer's clear scans, or 0 if it uses KEYS. */
   public static int scanBatchSize(RedisCacheWriter writer) {
-    BatchStrategy strategy =
-        isDefault(writer)
-            ? read(
-                writer,
-                "batchStrategy",
-                BatchStrategy.class,
-                "a clear uses SCAN, whatever its BatchStrategy")
-            : null;
+    BatchStrategy strategy = batchStrategy(writer);
     if (BatchStrategies.keys().equals(strategy)) {
       return 0;
     }
     Integer size =
-        BatchStrategies.scan(1).getClass().isInstance(strategy)
+        clearsByScan(writer)
             ? read(
                 requireNonNull(strategy),
                 "batchSize",
@@ -183,6 +176,21 @@ public final class SpringInternals {
                 "a clear scans with Paddock's batch size")
             : null;
     return size == null ? SCAN_BATCH : size;
+  }
+
+  /** Returns whether a writer is the default one, with Spring's own SCAN strategy. */
+  public static boolean clearsByScan(RedisCacheWriter writer) {
+    return BatchStrategies.scan(1).getClass().isInstance(batchStrategy(writer));
+  }
+
+  private static @Nullable BatchStrategy batchStrategy(RedisCacheWriter writer) {
+    return isDefault(writer)
+        ? read(
+            writer,
+            "batchStrategy",
+            BatchStrategy.class,
+            "a clear uses SCAN, whatever its BatchStrategy")
+        : null;
   }
 
   public static @Nullable RedisCacheWriter writerOf(RedisCacheManagerBuilder builder) {

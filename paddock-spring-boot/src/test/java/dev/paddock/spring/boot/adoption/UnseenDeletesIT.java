@@ -28,7 +28,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.cache.Cache;
+import org.springframework.data.redis.cache.BatchStrategies;
+import org.springframework.data.redis.cache.RedisCache;
+import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import redis.clients.jedis.Jedis;
 
 /** What callers get after a delete through a template, which stops no load. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -176,5 +182,71 @@ final class UnseenDeletesIT {
     assertHerdGets("old", read);
 
     assertThat(template(fleet.get(0)).keys("*")).containsExactly("books::1");
+  }
+
+  private Instance startScanning(String client) {
+    fleet.add(
+        new Instance(
+            redis.port(),
+            Instance.manager(
+                factory ->
+                    RedisCacheManager.builder(
+                            RedisCacheWriter.nonLockingRedisCacheWriter(
+                                factory, BatchStrategies.scan(100)))
+                        .enableStatistics()
+                        .build()),
+            "spring.data.redis.client-type=" + client));
+    Instance app = fleet.get(0);
+    app.library.find("1", () -> "Tides");
+    awaitIdle();
+    return app;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void scanningClear_deletesTheReceiptsThatItsRevocationHasMissed(String client) {
+    Instance app = startScanning(client);
+    Cache books = app.cache("books");
+
+    for (Runnable clear : List.<Runnable>of(books::clear, books::invalidate)) {
+      app.library.find("1", () -> "Tides");
+      awaitIdle();
+      String receipt = template(app).keys("pdk:*").iterator().next();
+      redis.console().command("RENAME", receipt, "later");
+      // The revocation lists this receipt, and then stalls while deleting it.
+      app.library.find("2", () -> "Tides");
+      awaitIdle();
+      redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
+      var clearing = CompletableFuture.runAsync(clear, task -> new Thread(task).start());
+      awaitBlockedClients(1);
+      try (Jedis other = new Jedis("127.0.0.1", redis.port(), 60_000)) {
+        var lateFill = later(() -> other.rename("later", receipt));
+        awaitBlockedClients(2);
+        redis.console().command("CLIENT", "UNPAUSE");
+        lateFill.join();
+      }
+      clearing.join();
+      awaitIdle();
+
+      assertThat(template(app).keys("*")).isEmpty();
+    }
+    assertThat(((RedisCache) books).getStatistics().getDeletes()).isEqualTo(4);
+  }
+
+  private void awaitBlockedClients(int count) {
+    Instance.eventually(
+        () -> redis.console().text("INFO", "clients").contains("blocked_clients:" + count));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lettuce", "jedis"})
+  void scanningClear_whoseAclForbidsReceipts_deletesTheValues(String client) {
+    Instance app = startScanning(client);
+    redis.console().command("ACL", "SETUSER", "default", "resetkeys", "~books::*");
+
+    app.library.evictAll();
+    awaitIdle();
+
+    assertThat(template(app).hasKey("books::1")).isFalse();
   }
 }

@@ -10,6 +10,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.claim.ChangeLog;
 import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.ReactiveKeyCommands;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.core.ScanOptions;
@@ -34,6 +36,22 @@ public class FactoryDeleter extends KeyDeleter {
   final WriterBinding writer;
   final String name;
   private final IntConsumer cleared;
+
+  /**
+   * Marks a sweep that deletes each value's receipt too. Loads finish during a long scan, after the
+   * clear has revoked the leases, and their receipts would look like unseen deletes.
+   */
+  private record WithReceipts(Sweep values) implements Sweep {
+    @Override
+    public List<byte[]> beginBatch(List<byte[]> found) {
+      return values.beginBatch(found);
+    }
+
+    @Override
+    public void endBatch() {
+      values.endBatch();
+    }
+  }
 
   /**
    * Creates a deleter.
@@ -53,7 +71,7 @@ public class FactoryDeleter extends KeyDeleter {
 
   @Override
   public CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep) {
-    return sweep(pattern, sweep, cleared);
+    return sweep(pattern, writer.scanBatchSize() == 0 ? sweep : new WithReceipts(sweep), cleared);
   }
 
   @Override
@@ -114,6 +132,7 @@ public class FactoryDeleter extends KeyDeleter {
       }
       List<byte[]> due = sweep.beginBatch(withoutLog(found));
       try {
+        deleteReceipts(receipts(sweep, due), connection);
         Long deleted =
             due.isEmpty() ? null : connection.keyCommands().del(due.toArray(byte[][]::new));
         count += deleted == null ? 0 : deleted;
@@ -122,6 +141,25 @@ public class FactoryDeleter extends KeyDeleter {
       }
     }
     return count;
+  }
+
+  private static byte[][] receipts(Sweep sweep, List<byte[]> values) {
+    return sweep instanceof WithReceipts
+        ? values.stream().map(KeyRange::key).map(key -> lease(key)).toArray(byte[][]::new)
+        : new byte[0][];
+  }
+
+  private static void deleteReceipts(byte[][] receipts, RedisConnection connection) {
+    try {
+      if (receipts.length > 0) {
+        connection.keyCommands().del(receipts);
+      }
+    } catch (DataAccessException e) {
+      // An ACL that forbids receipts must not keep the values from being deleted.
+      if (FactoryRoute.isOutage(e)) {
+        throw e;
+      }
+    }
   }
 
   /** A cache without a prefix matches the change log, whose loss would outdate every value. */
@@ -142,14 +180,19 @@ public class FactoryDeleter extends KeyDeleter {
           .buffer(BATCH)
           .concatMapDelayError(
               found -> {
-                List<ByteBuffer> due =
-                    sweep.beginBatch(withoutLog(found)).stream().map(ByteBuffer::wrap).toList();
-                return (due.isEmpty() ? Mono.just(0L) : redis.mUnlink(due))
+                List<byte[]> due = sweep.beginBatch(withoutLog(found));
+                return unlink(redis, receipts(sweep, due))
+                    .onErrorReturn(failure -> !FactoryRoute.isOutage(failure), 0L)
+                    .then(unlink(redis, due.toArray(byte[][]::new)))
                     .doOnTerminate(sweep::endBatch);
               },
               false,
               1)
           .reduce(0L, Long::sum);
+    }
+
+    private static Mono<Long> unlink(ReactiveKeyCommands redis, byte[][] keys) {
+      return keys.length == 0 ? Mono.just(0L) : redis.mUnlink(List.of(FactoryTransport.wrap(keys)));
     }
   }
 

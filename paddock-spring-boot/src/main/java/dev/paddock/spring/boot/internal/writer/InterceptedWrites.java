@@ -12,6 +12,7 @@ import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Writes;
 import dev.paddock.internal.claim.Writes.Change;
 import dev.paddock.internal.claim.Writes.Command;
+import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
@@ -19,6 +20,7 @@ import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
@@ -113,6 +115,12 @@ final class InterceptedWrites {
               writer, cache.name(), count -> writer.statistics().incDeletesBy(cache.name(), count));
       writes.inBackground(() -> cache.writes().evict(writes.change(range, null, counting)));
       count(range);
+    } else if (range.isPattern() && mayClearForWriter(range)) {
+      AtomicInteger deleted = new AtomicInteger();
+      writes.run(
+          writes.change(range, null, new FactoryDeleter(writer, cache.name(), deleted::set)), null);
+      writer.statistics().incDeletesBy(cache.name(), deleted.get());
+      result = reports ? deleted.get() > 0 : null;
     } else if (directKey && !reports) {
       writes.run(writes.change(range, null, writes.deleter()), null);
       count(range);
@@ -127,6 +135,17 @@ final class InterceptedWrites {
     }
     CommitRevocations.add(new Commit(writes, siblings, waits), writes.inEngine(range));
     return result == null ? nothing(call) : result;
+  }
+
+  /**
+   * Returns whether Paddock runs a scanning clear itself, so that it leaves no receipts. It does
+   * not if the writer would take a lock, or if the clear could delete the caller's own lease.
+   */
+  private boolean mayClearForWriter(KeyRange pattern) {
+    return writer.isDirect()
+        && SpringInternals.clearsByScan(writer.target())
+        && !SpringInternals.mayLock(writer.target())
+        && writes.ownGrants(List.of(pattern)).isEmpty();
   }
 
   /** Treats a key as evicted by this thread's transaction, which is about to load it. */
