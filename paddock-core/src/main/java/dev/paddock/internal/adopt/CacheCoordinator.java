@@ -15,6 +15,7 @@ import dev.paddock.internal.claim.Circuit;
 import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Claimant;
 import dev.paddock.internal.claim.Coordinator;
+import dev.paddock.internal.claim.KeyRange;
 import dev.paddock.internal.claim.Observation;
 import dev.paddock.internal.claim.RawValues;
 import dev.paddock.internal.claim.Refreshes;
@@ -29,6 +30,7 @@ import dev.paddock.internal.load.FlightTable;
 import dev.paddock.internal.load.GrantObserver;
 import dev.paddock.internal.load.GrantedLoad;
 import dev.paddock.internal.load.LoadStack;
+import dev.paddock.internal.load.UnreadableKeys;
 import dev.paddock.internal.store.ClientCircuit;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;
@@ -56,6 +58,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   private final AtomicReference<@Nullable OrderedWrites> writes = new AtomicReference<>();
   private final Set<ClaimCall<K, V>> unanswered = ConcurrentHashMap.newKeySet();
   private final Observation observation;
+  private final UnreadableKeys unreadableKeys;
   private final UnprotectedLoads unprotectedLoads = new UnprotectedLoads();
   private volatile @Nullable Bypass bypass;
   private volatile boolean readsFail;
@@ -69,6 +72,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
     this.flights = flights;
     this.options = options.expectMiss();
     this.enabled = enabled;
+    this.unreadableKeys = new UnreadableKeys(cache);
     this.observation = new Observation(() -> cache.engine().env().nanoTime());
     this.refreshes =
         cache.early().isOn() && cache.config().keyFormat() instanceof RawValues
@@ -79,19 +83,51 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   @Override
   public Claim claim(
       byte[] key, boolean blocking, byte @Nullable [] unreadable, Claimant claimant) {
-    if (unreadable != null) {
-      cache.events().unreadable(storeKey(key), "the application's cache could not read it");
+    if (unreadable == null) {
+      return enter(key, blocking, null, claimant, onMiss(key));
     }
-    return enter(key, blocking, unreadable, claimant);
+    StoreKey storeKey = storeKey(key);
+    boolean holdsValue = !KeyRange.key(key).isSignal();
+    if (holdsValue) {
+      cache.events().unreadable(storeKey, "the application's cache could not read it");
+    }
+    boolean bypassed = unreadableKeys.isBypassed(storeKey);
+    long startNanos = cache.engine().env().nanoTime();
+    Claim claim =
+        enter(
+            key,
+            blocking,
+            holdsValue ? unreadable : null,
+            bypassed ? claimant.onItsOwn() : claimant,
+            unreadableKeys.observe(storeKey, bypassed, onMiss(key)));
+    var unused =
+        claim
+            .answer()
+            .thenAccept(
+                answer -> {
+                  if (answer instanceof Claim.Value) {
+                    unreadableKeys.onReplaced(
+                        storeKey, cache.engine().env().nanoTime() - startNanos);
+                  }
+                });
+    return claim;
   }
 
   @Override
   public Claim claimInPlaceOf(byte[] key, boolean blocking, byte[] outdated, Claimant claimant) {
-    return enter(key, blocking, outdated, claimant);
+    return enter(key, blocking, outdated, claimant, onMiss(key));
   }
 
-  private Claim enter(byte[] key, boolean blocking, byte @Nullable [] replaced, Claimant claimant) {
-    GrantObserver observer = refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
+  private GrantObserver onMiss(byte[] key) {
+    return refreshes == null ? GrantObserver.NONE : refreshes.onMiss(key);
+  }
+
+  private Claim enter(
+      byte[] key,
+      boolean blocking,
+      byte @Nullable [] replaced,
+      Claimant claimant,
+      GrantObserver observer) {
     ClaimCall<K, V> call = call(key, options, blocking, claimant, observer);
     if (replaced != null) {
       call.next.replace(RawValues.seen(replaced));

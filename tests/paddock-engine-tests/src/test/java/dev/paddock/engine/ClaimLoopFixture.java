@@ -32,6 +32,9 @@ import java.util.stream.IntStream;
 abstract class ClaimLoopFixture {
   static final Duration LOAD = Fleet.LOAD;
 
+  /** The prefix of values that callers cannot deserialize. */
+  static final String UNREADABLE = "unreadable";
+
   final Fleet fleet = new Fleet();
   final List<AdoptedNode> nodes = new ArrayList<>();
 
@@ -57,6 +60,7 @@ abstract class ClaimLoopFixture {
     boolean holdsPuts;
     boolean holdsLock;
     Reach reach = Reach.FLEET;
+    byte[] unreadable;
     Object own = "none";
     Object answer = "pending";
     Duration took;
@@ -132,7 +136,15 @@ abstract class ClaimLoopFixture {
     }
 
     @Override
+    public byte[] unreadable() {
+      return unreadable;
+    }
+
+    @Override
     public Found<String> decode(byte[] value) {
+      if (new String(value, ISO_8859_1).startsWith(UNREADABLE)) {
+        throw new IllegalArgumentException(UNREADABLE);
+      }
       return new Found<>(new String(value, ISO_8859_1));
     }
   }

@@ -63,6 +63,11 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   }
 
   @Override
+  public byte @Nullable [] unreadable() {
+    return unreadable;
+  }
+
+  @Override
   public Signals<Object> signals() {
     return this;
   }

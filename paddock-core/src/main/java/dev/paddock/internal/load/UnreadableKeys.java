@@ -1,0 +1,59 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.load;
+
+import dev.paddock.spi.StoreKey;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the bypass for uncached results to values that the application cannot deserialize.
+ *
+ * <p>Callers share the first load that replaces such a value, which may just predate a deployment.
+ * If the key is still unreadable soon afterwards, waiting is useless, so they run their own
+ * methods. These keys need their own {@link RecentEndings}, because a hit or a fill must not end
+ * this bypass. Thread-safe.
+ */
+public final class UnreadableKeys {
+  private final RecentEndings replaced;
+  private final boolean adaptiveWaiting;
+
+  public UnreadableKeys(CacheParts<?, ?> cache) {
+    this.replaced = new RecentEndings(cache.engine().env());
+    this.adaptiveWaiting = cache.config().adaptiveWaiting();
+  }
+
+  /** Returns whether a caller that could not read this key should load without waiting. */
+  public boolean isBypassed(StoreKey key) {
+    return adaptiveWaiting && replaced.onCall(key) == RecentEndings.State.BYPASSED;
+  }
+
+  /** Records that a load in any process has produced a replacement for an unreadable value. */
+  public void onReplaced(StoreKey key, long loadNanos) {
+    replaced.onEnded(key, Ending.UNSTORED, loadNanos, false, false);
+  }
+
+  /** Returns an observer that calls {@link #onReplaced} for the caller's own load. */
+  public GrantObserver observe(StoreKey key, boolean bypassed, GrantObserver delegate) {
+    return new GrantObserver() {
+      private volatile boolean loaded;
+
+      @Override
+      public boolean accepts(byte[] bytes) {
+        loaded = true;
+        return delegate.accepts(bytes);
+      }
+
+      @Override
+      public void ended(boolean stored, @Nullable Duration timeToLive, long loadNanos) {
+        // Bypassing loads overlap, so most of their values are not stored.
+        if (stored || (bypassed && loaded)) {
+          onReplaced(key, loadNanos);
+        }
+        delegate.ended(stored, timeToLive, loadNanos);
+      }
+    };
+  }
+}
