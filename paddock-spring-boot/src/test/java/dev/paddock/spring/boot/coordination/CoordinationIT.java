@@ -140,7 +140,7 @@ final class CoordinationIT {
     assertThat(log.getAll())
         .contains("Library.future(String, Query): its cache is coordinated only for blocking")
         .contains("paddock.caches.books.time-to-live has no effect")
-        .contains("paddock.caches.books.confirm-loads has no effect")
+        .doesNotContain("paddock.caches.books.confirm-loads has no effect")
         .doesNotContain("Library.sync(", "max-wait has no effect", "coordinate has no effect");
     assertThat(AopUtils.isAopProxy(instance.cache("lists"))).isFalse();
     assertThat(((HomeMade.InMap) instance.cache("books")).isAllowNullValues()).isTrue();

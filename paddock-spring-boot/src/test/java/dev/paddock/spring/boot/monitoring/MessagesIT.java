@@ -409,4 +409,13 @@ final class MessagesIT {
           .isEqualTo(kind != CacheKind.COORDINATED);
     }
   }
+
+  @Test
+  void endpoint_forACoordinatedCacheThatAlwaysConfirms_showsTheSetting() {
+    try (Instance app = start(CacheKind.COORDINATED, "paddock.caches.books.confirm-loads=always")) {
+      app.library.find("1", () -> "Tides");
+
+      assertThat(settings(app)).containsEntry("confirm-loads", "always");
+    }
+  }
 }

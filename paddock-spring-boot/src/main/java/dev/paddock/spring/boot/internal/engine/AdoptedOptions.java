@@ -49,22 +49,14 @@ public final class AdoptedOptions {
 
   /** Those of {@link #NAMES} that a coordinated cache ignores. */
   public static final Set<String> NOT_COORDINATED =
-      Set.of("confirm-loads", "max-queued-invalidations", "return-when-queued");
+      Set.of("max-queued-invalidations", "return-when-queued");
 
   private static final Map<String, Object> NO_REFRESH =
       Map.of("early-refresh", 0.0, "early-refresh-at", 1.0);
 
   /** What a coordinated cache does, whatever its properties say. */
   private static final Map<String, Object> COORDINATED =
-      Map.of(
-          "jitter",
-          0.0,
-          "confirm-loads",
-          "never",
-          "max-queued-invalidations",
-          0,
-          "return-when-queued",
-          false);
+      Map.of("jitter", 0.0, "max-queued-invalidations", 0, "return-when-queued", false);
 
   private static final Duration MAX_LOAD_TIME = Duration.ofSeconds(30);
 
@@ -149,6 +141,8 @@ public final class AdoptedOptions {
     }
     if (coordinated) {
       settings.putAll(COORDINATED);
+      // It notices no deletes, but "always" makes its transactions load for themselves.
+      settings.replace("confirm-loads", "auto", "never");
     }
     if (coordinated || !mayRefresh) {
       settings.putAll(NO_REFRESH);
