@@ -209,4 +209,18 @@ final class RenamedCachesIT {
     assertThat(app.library.find("1", () -> "" + endpoint.all().get("loadLimits")))
         .contains("permits=4", "running=1");
   }
+
+  @Test
+  void deleteOfAKey_explainsThatItCannotChooseATenant() {
+    start(Kind.ADOPTED);
+    app.library.find("1", () -> "Tides");
+
+    for (String name : List.of("books", "books-north")) {
+      var response = endpoint.invalidate(name, "1", null, null);
+
+      assertThat(response.getStatus()).isEqualTo(400);
+      assertThat(response.getBody()).asString().contains("tenant");
+    }
+    assertThat(app.library.find("1", () -> "reloaded")).isEqualTo("Tides");
+  }
 }

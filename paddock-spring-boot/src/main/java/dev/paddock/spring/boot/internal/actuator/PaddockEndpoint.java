@@ -206,9 +206,12 @@ public final class PaddockEndpoint {
       return new WebEndpointResponse<>(WebEndpointResponse.STATUS_NOT_FOUND);
     }
     if (known.adopted()) {
+      if (key != null) {
+        return new AdoptedEviction(beans, cache).evict(key);
+      }
       throw new InvalidEndpointRequestException(
           "the cache is adopted",
-          "evict through its cache manager, or DELETE /actuator/caches/{cache}");
+          "evict one key with key=..., or all with DELETE /actuator/caches/{cache}");
     }
     Cache<?, ?> found = known.parts().get(0).engine();
     try {

@@ -82,4 +82,10 @@ public final class Renames {
     Origin origin = origins.get(name);
     return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));
   }
+
+  /** Returns whether a name is the declared or the actual name of a renamed cache. */
+  public boolean isRenamed(String name) {
+    return origins.containsKey(name)
+        || origins.values().stream().anyMatch(origin -> origin.declared.contains(name));
+  }
 }

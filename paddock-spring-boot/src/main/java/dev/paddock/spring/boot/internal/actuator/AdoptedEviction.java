@@ -1,0 +1,102 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.actuator;
+
+import static org.springframework.boot.actuate.endpoint.web.WebEndpointResponse.STATUS_BAD_REQUEST;
+import static org.springframework.boot.actuate.endpoint.web.WebEndpointResponse.STATUS_NOT_FOUND;
+import static org.springframework.boot.actuate.endpoint.web.WebEndpointResponse.STATUS_NO_CONTENT;
+import static org.springframework.boot.actuate.endpoint.web.WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE;
+
+import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.adoption.CacheGraph;
+import dev.paddock.spring.boot.internal.engine.Front;
+import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.cache.RedisCache;
+
+/**
+ * Serves the endpoint's eviction of one key from an adopted cache. It goes through the
+ * application's cache manager, so key prefixes and decorators apply.
+ */
+record AdoptedEviction(ConfigurableListableBeanFactory beans, String name) {
+  WebEndpointResponse<Map<String, Object>> evict(String key) {
+    if (beans.getBean(ProtectionSwitch.class).renames().isRenamed(name)) {
+      return refuse("its manager renames this cache, and the endpoint cannot choose a tenant");
+    }
+    if (!hasAdoptedWriter()) {
+      return refuse("the key type of a coordinated cache or a cache-aside is unknown");
+    }
+    try {
+      List<Cache> caches = caches();
+      if (caches.isEmpty()) {
+        return refuse("no CacheManager bean returns this cache");
+      }
+      boolean found = caches.stream().anyMatch(cache -> hasValue(cache, key));
+      // Unlike evict, this waits for Redis. Its result is always false in older Spring versions.
+      caches.forEach(cache -> cache.evictIfPresent(key));
+      return found
+          ? new WebEndpointResponse<>(STATUS_NO_CONTENT)
+          : error(
+              STATUS_NOT_FOUND,
+              "no value was cached under this key. Give the key without the cache's prefix."
+                  + " If keys depend on a tenant, evict it in the application");
+    } catch (DataAccessException | StoreException e) {
+      return error(STATUS_SERVICE_UNAVAILABLE, "Redis did not confirm the eviction; try again");
+    } catch (RuntimeException e) {
+      return refuse("the cache threw " + e.getClass().getName() + ", and may need a tenant");
+    }
+  }
+
+  private boolean hasAdoptedWriter() {
+    return Protection.adoptedStores(beans)
+        .flatMap(
+            store -> store.caches().filter(each -> each.name().equals(name)).map(store::frontsOf))
+        .anyMatch(fronts -> fronts.contains(Front.ADOPTED));
+  }
+
+  /** Prefers the managers that already have the cache, because the others would create it. */
+  private List<Cache> caches() {
+    List<CacheManager> onRedis =
+        Beans.existing(beans, CacheManager.class).stream()
+            .filter(manager -> !new CacheGraph(manager).writerFields().isEmpty())
+            .toList();
+    List<CacheManager> owners = onRedis.stream().filter(this::hasCache).toList();
+    return (owners.isEmpty() ? onRedis : owners)
+        .stream().map(manager -> manager.getCache(name)).filter(Objects::nonNull).toList();
+  }
+
+  private boolean hasCache(CacheManager manager) {
+    return new CacheGraph(manager)
+        .all(RedisCache.class)
+        .anyMatch(cache -> cache.getName().equals(name));
+  }
+
+  private static boolean hasValue(Cache cache, String key) {
+    try {
+      return cache.get(key) != null;
+    } catch (DataAccessException e) {
+      throw e;
+    } catch (RuntimeException unreadable) {
+      return true;
+    }
+  }
+
+  private static WebEndpointResponse<Map<String, Object>> refuse(String reason) {
+    return error(STATUS_BAD_REQUEST, reason + ". Evict the key in the application");
+  }
+
+  private static WebEndpointResponse<Map<String, Object>> error(int status, String message) {
+    return new WebEndpointResponse<>(Map.of("error", message), status);
+  }
+}
