@@ -5,7 +5,6 @@
 package dev.paddock.benchmarks;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Reads of keys that nobody has stored. */
@@ -50,7 +49,7 @@ final class ColdFills {
     Scale scale = bench.scale();
     Pairs warmUp = new Pairs();
     Pairs pairs = new Pairs();
-    List<Double> recipe = new ArrayList<>();
+    Pairs recipe = new Pairs();
     try (WorkerProcess worker = bench.startWorker()) {
       int round = 0;
       for (int i = 0; i < WARM_ROUNDS; i++) {
@@ -61,12 +60,13 @@ final class ColdFills {
       for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
         double ours = storm(worker, Way.PADDOCK, round++, scale.stormKeys());
         pairs.add(ours, storm(worker, Way.BARE, round++, scale.stormKeys()));
-        recipe.add(storm(worker, Way.RECIPE, round++, scale.stormKeys()));
+        recipe.add(ours, storm(worker, Way.RECIPE, round++, scale.stormKeys()));
       }
     }
     return List.of(
         Rows.FILLS.of(pairs),
-        Rows.FILLS_RECIPE.of(recipe.stream().mapToDouble(Double::doubleValue).toArray()),
+        Rows.FILLS_VS_RECIPE.of(recipe),
+        Rows.FILLS_RECIPE.of(recipe.baselineSamples()),
         Rows.FILLS_WARM_UP.of(warmUp));
   }
 

@@ -26,6 +26,7 @@ record KeyResult(Row row, String description) {
               Rows.traffic(Mix.EVEN_WRITES).rate(),
               "Spring mix: 10 connections, writes spread evenly"),
           new KeyResult(Rows.traffic(Mix.CPU_BOUND).rate(), "Spring mix: limited by CPU"),
+          new KeyResult(Rows.MIX_ADDED_CPU, "Spring mix: limited by CPU, added CPU per call"),
           new KeyResult(Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
           new KeyResult(Rows.SPRING_16, "Spring: hits, 16 threads"),
           new KeyResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
@@ -35,6 +36,7 @@ record KeyResult(Row row, String description) {
           new KeyResult(Rows.STUCK_KEYS, "Spring: keys left uncached after an overload"),
           new KeyResult(
               Rows.EARLY_REFRESH.waits(), "Spring: waits on hot keys, with early refresh"),
+          new KeyResult(Rows.EARLY_REFRESH.loads(), "Spring: loads, with early refresh"),
           new KeyResult(
               Rows.EARLY_REFRESH.commands(), "Spring: Redis commands, with early refresh"),
           new KeyResult(Rows.OPEN_IN_VIEW, "Spring: requests with open-in-view"),

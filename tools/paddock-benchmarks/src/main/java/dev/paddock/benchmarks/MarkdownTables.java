@@ -16,8 +16,6 @@ import java.util.stream.Collectors;
 
 /** Formats the leading results of a run, and its comparison of libraries, for the documentation. */
 final class MarkdownTables {
-  private static final List<String> COLUMNS =
-      List.of("Benchmark", "Paddock", "Baseline", "Ratio (95% interval)", "Target");
 
   private MarkdownTables() {}
 
@@ -27,7 +25,8 @@ final class MarkdownTables {
         + values(lines, Figure.SPRING_CLEAR, "Spring, with frequent clears")
         + values(lines, Figure.SPRING_DELETE, "Spring, after deletes by another client")
         + "\n"
-        + summary(results);
+        + summary(results)
+        + missedTargets(lines);
   }
 
   /** Lays out the results labeled "metric: library", with a column for each library. */
@@ -72,6 +71,7 @@ final class MarkdownTables {
     }
     List<String> unpublished = new ArrayList<>(Figure.titles());
     unpublished.removeAll(results.figures());
+    unpublished.addAll(results.missingRows());
     if (!unpublished.isEmpty()) {
       text.append(" No results are published for ").append(names(unpublished)).append('.');
     }
@@ -95,10 +95,10 @@ final class MarkdownTables {
   }
 
   private static String keyResults(List<Line> lines) {
-    StringBuilder table = header(COLUMNS);
+    StringBuilder table = resultHeader("Benchmark");
     for (KeyResult result : KeyResult.ALL) {
       String name = result.description() + " (`" + result.row().figure().title() + "`)";
-      result.in(lines).ifPresent(line -> table.append(row(name, line)));
+      result.in(lines).ifPresent(line -> table.append(row(name, line, miss(line))));
     }
     return table.toString();
   }
@@ -112,6 +112,15 @@ final class MarkdownTables {
             .collect(Collectors.joining());
     List<String> columns = List.of(title + " (`" + figure.title() + "`)", "Paddock", "Baseline");
     return rows.isEmpty() ? "" : "\n" + header(columns) + rows;
+  }
+
+  private static String missedTargets(List<Line> lines) {
+    String rows =
+        lines.stream()
+            .filter(Line::missed)
+            .map(line -> row("`" + line.figure() + "`: " + line.label(), line, ""))
+            .collect(Collectors.joining());
+    return rows.isEmpty() ? "" : "\n" + resultHeader("Missed target") + rows;
   }
 
   private static String library(Line line) {
@@ -146,14 +155,14 @@ final class MarkdownTables {
     return new StringBuilder(row(titles) + "|---".repeat(titles.size()) + "|\n");
   }
 
-  private static String row(String name, Line line) {
+  private static StringBuilder resultHeader(String title) {
+    return header(List.of(title, "Paddock", "Baseline", "Ratio (95% interval)", "Target"));
+  }
+
+  private static String row(String name, Line line, String verdict) {
     return row(
         List.of(
-            name,
-            Table.paddock(line),
-            Table.baseline(line),
-            ratio(line),
-            target(line) + miss(line)));
+            name, Table.paddock(line), Table.baseline(line), ratio(line), target(line) + verdict));
   }
 
   private static String row(List<String> cells) {

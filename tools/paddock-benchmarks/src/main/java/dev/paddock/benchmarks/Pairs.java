@@ -7,6 +7,7 @@ package dev.paddock.benchmarks;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Measurements of Paddock and of a bound, made in turns: pairs, whose ratios are compared. */
 final class Pairs {
@@ -53,12 +54,17 @@ final class Pairs {
     return Interval.ofMedian(ratios());
   }
 
+  double[] baselineSamples() {
+    return array(bounds);
+  }
+
+  /** Returns Paddock's sample minus the baseline's, for each pair. */
+  double[] differences() {
+    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) - bounds.get(i)).toArray();
+  }
+
   private double[] ratios() {
-    double[] ratios = new double[ours.size()];
-    for (int i = 0; i < ratios.length; i++) {
-      ratios[i] = ours.get(i) / bounds.get(i);
-    }
-    return ratios;
+    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) / bounds.get(i)).toArray();
   }
 
   private static double[] array(List<Double> values) {

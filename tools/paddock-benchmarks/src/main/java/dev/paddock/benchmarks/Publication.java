@@ -46,8 +46,9 @@ final class Publication {
       throw new BenchmarkException("run this command in the root of the repository", null);
     }
     Path stored = docs.resolve(JSON);
-    Results results = Files.exists(stored) ? read(stored).with(read(json)) : read(json);
-    List<String> problems = results.problems();
+    Results published = Files.exists(stored) ? read(stored) : null;
+    Results results = published == null ? read(json) : published.with(read(json));
+    List<String> problems = results.problems(published);
     if (!problems.isEmpty()) {
       throw new BenchmarkException(
           "the results are incomplete or outdated:\n  " + String.join("\n  ", problems), null);

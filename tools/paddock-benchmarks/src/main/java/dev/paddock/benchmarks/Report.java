@@ -50,7 +50,7 @@ sealed interface Report {
   record Cleared(long nanos) implements Report {}
 
   /** How long {@link Order.MixedCalls} took, and how many of the calls ran a load. */
-  record Mixed(long nanos, int loads) implements Report {}
+  record Mixed(long nanos, int loads, long cpuNanos) implements Report {}
 
   /** The answer to {@link Order.Usage}. */
   record Used(long cpuNanos, long allocatedBytes) implements Report {}

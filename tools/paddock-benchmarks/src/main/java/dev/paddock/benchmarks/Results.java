@@ -109,25 +109,45 @@ record Results(
     return first;
   }
 
-  /** Lists failed benchmarks, and the rows that are wrong in those that have results. */
-  List<String> problems() {
+  /**
+   * Lists failed benchmarks, and rows that are missing, duplicated or have an outdated target. A
+   * benchmark that is already published may lack rows that were defined after it ran.
+   */
+  List<String> problems(@Nullable Results published) {
     List<String> problems = new ArrayList<>();
     run.unmeasured()
         .forEach(failed -> problems.add(failed.figure() + " failed: " + failed.reason()));
     for (String figure : figures()) {
-      for (Row row : Rows.all(source(figure).quick ? Scale.quickRun(1) : Scale.fullRun(1))) {
-        if (!row.figure().title().equals(figure)) {
-          continue;
-        }
+      boolean isNew = published == null || !published.linesOf(figure).equals(linesOf(figure));
+      for (Row row : expectedRows(figure)) {
         List<Line> found = run.lines().stream().filter(row::matches).toList();
-        String name = figure + ": " + row.label();
-        if (found.size() != 1) {
-          problems.add(name + (found.isEmpty() ? " is missing" : " occurs more than once"));
-        } else if (!Objects.equals(found.get(0).target(), row.target())) {
-          problems.add(name + " has an outdated target");
+        if (found.isEmpty() && isNew) {
+          problems.add(row.fullName() + " is missing");
+        } else if (found.size() > 1) {
+          problems.add(row.fullName() + " occurs more than once");
+        } else if (found.size() == 1 && !Objects.equals(found.get(0).target(), row.target())) {
+          problems.add(row.fullName() + " has an outdated target");
         }
       }
     }
     return problems;
+  }
+
+  /** Returns the names of the rows that have no result although their benchmark has run. */
+  List<String> missingRows() {
+    return figures().stream()
+        .flatMap(figure -> expectedRows(figure).stream())
+        .filter(row -> run.lines().stream().noneMatch(row::matches))
+        .map(Row::fullName)
+        .toList();
+  }
+
+  private List<Line> linesOf(String figure) {
+    return run.lines().stream().filter(line -> line.figure().equals(figure)).toList();
+  }
+
+  private List<Row> expectedRows(String figure) {
+    Scale scale = source(figure).quick ? Scale.quickRun(1) : Scale.fullRun(1);
+    return Rows.all(scale).stream().filter(row -> row.figure().title().equals(figure)).toList();
   }
 }

@@ -45,6 +45,10 @@ record Row(Figure figure, String id, String label, String unit, @Nullable Target
     return line(paddock, baseline, null, null, null, null);
   }
 
+  String fullName() {
+    return figure.title() + ": " + label;
+  }
+
   boolean matches(Line line) {
     return figure.title().equals(line.figure()) && id.equals(line.what());
   }

@@ -43,6 +43,8 @@ final class Rows {
   static final Row COLD_FILL_VS_SCRIPTS =
       fixed(Figure.COLD_FILL, "against its own scripts by hand", "vs scripts alone", "us", null);
   static final Row FILLS = fixed(Figure.FILLS, "", "throughput", "/s", ratioAtLeast(1));
+  static final Row FILLS_VS_RECIPE =
+      fixed(Figure.FILLS, "throughput, vs polling lock", "/s", ratioAtLeast(1.15));
   static final Row FILLS_WARM_UP = fixed(Figure.FILLS, "during warm-up", "/s", null);
   static final Row FILLS_RECIPE =
       fixed(Figure.FILLS, "the usual recipe, for comparison", "polling lock", "/s", null);
@@ -118,6 +120,9 @@ final class Rows {
   static final Cost EVICTION_COST = Cost.of("eviction");
   static final Cost PUT_COST = Cost.of("put");
 
+  static final Row MIX_CPU = fixed(Figure.SPRING_MIX, "CPU-bound, CPU per call", "us", null);
+  static final Row MIX_ADDED_CPU =
+      fixed(Figure.SPRING_MIX, "CPU-bound, added CPU per call", "us", null);
   static final Row OBSERVED_HIT =
       fixed(Figure.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
   static final Row UNPROTECTED_HIT =

@@ -45,15 +45,22 @@ final class SpringMix {
     bench.say("  " + mix.label());
     Pairs rates = new Pairs();
     Pairs loads = new Pairs();
+    Pairs cpuMicros = new Pairs();
     for (int i = 0; i < pairs; i++) {
       seed++;
       Report.Mixed ours = sample(mix, Way.ADOPTED);
       Report.Mixed plain = sample(mix, Way.ANNOTATED);
       rates.add(calls * 1e9 / ours.nanos(), calls * 1e9 / plain.nanos());
       loads.add(100.0 * ours.loads() / calls, 100.0 * plain.loads() / calls);
+      cpuMicros.add(ours.cpuNanos() / 1e3 / calls, plain.cpuNanos() / 1e3 / calls);
     }
     Rows.Traffic rows = Rows.traffic(mix);
-    return List.of(rows.rate().of(rates), rows.loads().of(loads));
+    List<Line> lines = new ArrayList<>(List.of(rows.rate().of(rates), rows.loads().of(loads)));
+    if (mix == Mix.CPU_BOUND) {
+      lines.add(Rows.MIX_CPU.of(cpuMicros));
+      lines.add(Rows.MIX_ADDED_CPU.of(cpuMicros.differences()));
+    }
+    return lines;
   }
 
   private Report.Mixed sample(Mix mix, Way way) throws InterruptedException {

@@ -282,8 +282,9 @@ final class Worker implements AutoCloseable {
   private Report mixed(Order.MixedCalls order, AnnotatedReader reader) throws Exception {
     AtomicInteger loads = new AtomicInteger();
     List<Runnable> calls = order.mix().calls(reader, order.count(), order.seed(), loads);
+    long cpuBefore = usage.total().cpuNanos();
     long nanos = time(calls.size(), order.mix().threads(), n -> calls.get(n).run());
-    return new Report.Mixed(nanos, loads.get());
+    return new Report.Mixed(nanos, loads.get(), usage.total().cpuNanos() - cpuBefore);
   }
 
   /** Shares numbered calls among threads, and returns how many nanoseconds they took. */

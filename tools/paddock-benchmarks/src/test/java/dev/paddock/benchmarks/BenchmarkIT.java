@@ -214,6 +214,13 @@ final class BenchmarkIT {
       assertThat(loads.get("paddock").asDouble()).isStrictlyBetween(0.0, 30.0);
       assertThat(loads.get("bound").asDouble()).isStrictlyBetween(0.0, 30.0);
     }
+    double adoptedCpu = paddock(report, "spring-mix", "CPU-bound, CPU per call");
+    double plainCpu = baseline(report, "spring-mix", "CPU-bound, CPU per call");
+    assertThat(adoptedCpu).isPositive();
+    assertThat(plainCpu).isPositive();
+    // This run has a single pair of samples.
+    assertThat(paddock(report, "spring-mix", "CPU-bound, added CPU"))
+        .isEqualTo(adoptedCpu - plainCpu);
   }
 
   @Test
@@ -339,6 +346,8 @@ final class BenchmarkIT {
       assertThat(line(report, figure, "").get("paddock").asDouble()).as(figure).isPositive();
       assertThat(line(report, figure, "").get("ratio").asDouble()).as(figure).isPositive();
     }
+    assertThat(baseline(report, "fills", "throughput, vs polling lock"))
+        .isEqualTo(paddock(report, "fills", "the usual recipe"));
     assertThat(line(report, "memory", "one of 500").get("paddock").asDouble()).isPositive();
     // An entry adds a 99-byte header, which the allocator rounds.
     double plain = baseline(report, "memory", "Redis");

@@ -54,10 +54,13 @@ final class PublicationTest {
 
     assertThat(publish()).as("%s", messages).isZero();
 
-    assertThat(read(Publication.PERFORMANCE))
+    String page = read(Publication.PERFORMANCE);
+    assertThat(page.substring(0, page.indexOf("| Missed target")))
+        .doesNotContain("Caffeine", "hit, 1 thread");
+    assertThat(page)
         .startsWith("Before\n")
         .endsWith("\nAfter\n")
-        .doesNotContain("obsolete", "Caffeine", "640 ms", "hit, 1 thread", "fills", "frozen")
+        .doesNotContain("obsolete", "640 ms", "fills", "frozen")
         .containsSubsequence("| Spring: loads", "| Java API:", "| Lock:")
         .contains(
             "`the command`",
@@ -76,6 +79,59 @@ final class PublicationTest {
     assertThat(read(Publication.CHART))
         .contains("≤1.2× missed", "≥0.8× missed", "hit: 64 threads")
         .doesNotContain("hit: 16 threads");
+  }
+
+  @Test
+  void missedTargets_areAllListed_withoutUnresolvedOnes() throws IOException {
+    assertThat(publish()).isZero();
+    assertThat(read(Publication.PERFORMANCE)).doesNotContain("Missed target");
+    set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
+    set(Rows.HIT_16, pairs(100, 90, 93, 110));
+    set(row("fills", "throughput, vs polling lock"), pairs(100, 114));
+    lines.replaceAll(line -> Rows.BURST_LOADS.matches(line) ? Rows.BURST_LOADS.of(3) : line);
+
+    assertThat(publish()).isZero();
+
+    assertThat(read(Publication.PERFORMANCE))
+        .contains(
+            "missed 3 of",
+            """
+            | Missed target | Paddock | Baseline | Ratio (95% interval) | Target |
+            |---|---|---|---|---|
+            | `burst`: loads | 3 |  |  | ≤0 |
+            | `fills`: throughput, vs polling lock | 114/s | 100/s | 1.14× | ≥1.15× |
+            | `herd`: wait p50 | 3 ms | 2 ms | 1.50× (1.25-4.00) | ≤1.2× |
+
+            """);
+  }
+
+  @Test
+  void keyResults_includeLoadsOfEarlyRefreshAndAddedCpuTime() throws IOException {
+    set(Rows.EARLY_REFRESH.loads(), pairs(500, 510));
+    Row added = row("spring-mix", "CPU-bound, added CPU per call");
+    lines.replaceAll(line -> added.matches(line) ? added.of(28, 30, 35) : line);
+
+    assertThat(publish()).isZero();
+
+    assertThat(read(Publication.PERFORMANCE))
+        .contains(
+            "| Spring: loads, with early refresh (`spring-refresh`) | 510 | 500 | 1.02× |",
+            "| Spring mix: limited by CPU, added CPU per call (`spring-mix`) | 30 µs |");
+  }
+
+  @Test
+  void rowThatIsNewerThanTheStoredRun_isNamedUntilItIsMeasured() throws IOException {
+    lines.removeIf(Rows.HIT_64::matches);
+    Files.writeString(docs.resolve(Publication.JSON), runAsJson());
+
+    assertThat(publishOnly("second", true, Figure.BULK)).as("%s", messages).isZero();
+    assertThat(read(Publication.PERFORMANCE))
+        .contains("No results are published for `hit: 64 threads`.");
+
+    set(Rows.HIT_1, pairs(1, 2));
+    assertThat(publish()).as("a new run without the row").isEqualTo(1);
+    assertThat(publishOnly("third", true, Figure.HIT)).isZero();
+    assertThat(read(Publication.PERFORMANCE)).doesNotContain("No results");
   }
 
   @Test
@@ -217,11 +273,20 @@ final class PublicationTest {
     lines.replaceAll(line -> row.matches(line) ? row.of(pairs) : line);
   }
 
+  private static Row row(String figure, String id) {
+    return Rows.all(Scale.quickRun(1)).stream()
+        .filter(row -> row.figure().title().equals(figure) && row.id().equals(id))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private String runAsJson() {
+    return Json.write(
+        new JsonReport("the command", "noon", 2, "the machine", "17", "7", true, lines, failed));
+  }
+
   private int publish() throws IOException {
-    return publish(
-        Json.write(
-            new JsonReport(
-                "the command", "noon", 2, "the machine", "17", "7", true, lines, failed)));
+    return publish(runAsJson());
   }
 
   private int publishOnly(String command, boolean quick, Figure... figures) throws IOException {
