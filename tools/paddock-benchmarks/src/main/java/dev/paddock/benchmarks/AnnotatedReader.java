@@ -87,7 +87,7 @@ final class AnnotatedReader implements StoringReader {
     this(uri, withPaddock, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of());
   }
 
-  /** The options are named as under {@code paddock.caches.<name>}. */
+  /** Starts the application, with options named as under {@code paddock.caches.<name>}. */
   AnnotatedReader(String uri, boolean withPaddock, Duration ttl, Map<String, String> options) {
     this(uri, ttl, options, withPaddock ? List.of(PaddockAutoConfiguration.class) : List.of());
   }
@@ -97,7 +97,7 @@ final class AnnotatedReader implements StoringReader {
         uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of("protection", mode));
   }
 
-  /** The application without Paddock, on the {@link MinimalWriter}. */
+  /** Starts the application with the {@link MinimalWriter} instead of Paddock. */
   static AnnotatedReader withMinimalWriter(String uri) {
     return new AnnotatedReader(
         uri, Duration.ofMillis(LuaScript.TTL_MILLIS), Map.of(), List.of(MinimalWriter.class));

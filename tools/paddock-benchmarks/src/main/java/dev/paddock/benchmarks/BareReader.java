@@ -20,12 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The least that lets one caller of a fleet load while the others wait: a map of flights, a claim,
- * and a finish that sends the value to all processes.
+ * The minimal single-flight across processes: a map of in-flight loads, a script that claims the
+ * key, and a script that stores the value and publishes it.
  *
- * <p>There is no failure handling. A claim is not renewed, a lost message hangs its callers, an
- * invalidation is not known, and each fill is sent to each process whether it waits or not. It is a
- * bound, not a recipe.
+ * <p>This is a baseline, not a usable cache. Claims are not renewed, a lost message blocks its
+ * waiters forever, invalidation is not supported, and every process receives every value.
  */
 final class BareReader implements Reader {
   private static final byte[] CHANNEL = LuaScript.bytes("bare:fills");

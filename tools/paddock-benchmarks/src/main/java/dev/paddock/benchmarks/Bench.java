@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What figures are measured with: a server, and processes that read from it. All of them end with
- * it, and with this JVM, however that ends.
+ * The Redis server and worker JVMs that the benchmarks run on. They all stop when this object is
+ * closed or this JVM exits, even if it is killed.
  */
 final class Bench implements AutoCloseable {
   static final Duration LIMIT = Duration.ofMinutes(5);
@@ -52,7 +52,7 @@ final class Bench implements AutoCloseable {
   private void reap() {
     ending = true;
     workers.forEach(WorkerProcess::destroy);
-    // The forks of JMH, which has no handle on them for others.
+    // JMH does not expose the JVMs that it forks, so find them among the child processes.
     ProcessHandle.current()
         .children()
         .filter(child -> child.pid() != server.pid())
@@ -83,12 +83,12 @@ final class Bench implements AutoCloseable {
     progress.flush();
   }
 
-  /** Starts a process for one figure; the caller closes it. */
+  /** Starts a worker JVM, which the caller must close. */
   WorkerProcess startWorker() throws IOException, InterruptedException {
     return startWorker(List.of());
   }
 
-  /** The same, for a figure that has more servers. */
+  /** Starts a worker JVM that also stops the given servers if this JVM dies. */
   WorkerProcess startWorker(List<RedisServerProcess> more)
       throws IOException, InterruptedException {
     WorkerProcess worker = start(SINGLE_ARGUMENTS, more);
@@ -111,11 +111,11 @@ final class Bench implements AutoCloseable {
     return worker;
   }
 
-  /** Returns the first processes of the fleet; starts those that are missing. */
+  /** Returns {@code size} workers of the shared fleet, starting more if necessary. */
   List<WorkerProcess> fleet(int size) throws IOException, InterruptedException {
     while (fleet.size() < size) {
       WorkerProcess worker = start(FLEET_ARGUMENTS, List.of());
-      // One after the other: so many JVMs at once starve each other beyond their time-outs.
+      // Start one JVM at a time, or they compete for CPU and time out.
       worker.await(Report.Ready.class, LIMIT);
       fleet.add(worker);
     }
@@ -130,7 +130,7 @@ final class Bench implements AutoCloseable {
     return fleet(size);
   }
 
-  /** The herds of this run, which more than one figure looks at. */
+  /** Returns the results that {@code herd} and {@code cpu} share, measuring them on first use. */
   Herds herds() throws IOException, InterruptedException {
     Herds made = herds;
     if (made == null) {
@@ -140,7 +140,7 @@ final class Bench implements AutoCloseable {
     return made;
   }
 
-  /** One benchmark's part of what {@link SpringMisses} measures once in a run. */
+  /** Returns one benchmark's results from {@link SpringMisses}, which runs only on first use. */
   List<Line> springCalls(Figure figure) throws IOException, InterruptedException {
     if (springCalls == null) {
       springCalls = SpringMisses.measure(this);
@@ -148,10 +148,7 @@ final class Bench implements AutoCloseable {
     return springCalls.stream().filter(line -> line.figure().equals(figure.title())).toList();
   }
 
-  /**
-   * Returns how many commands were counted, without what is sent whatever happens: the TIME of each
-   * process once a minute, and the PING with which Redisson keeps each connection.
-   */
+  /** Returns the command count without periodic commands: Paddock's TIME and Redisson's PING. */
   static long commands(CommandCounter counter) {
     Map<String, Long> counts = counter.counts();
     return counts.values().stream().mapToLong(Long::longValue).sum()
@@ -159,7 +156,7 @@ final class Bench implements AutoCloseable {
         - counts.getOrDefault("PING", 0L);
   }
 
-  /** Returns how many commands were counted once no more come. */
+  /** Waits until no more commands arrive, and returns the command count. */
   static long commandsAtRest(CommandCounter counter) throws InterruptedException {
     long count = commands(counter);
     int quiet = 0;
@@ -179,7 +176,7 @@ final class Bench implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(reaper);
     } catch (IllegalStateException e) {
-      // The JVM is ending: the hook runs.
+      // The JVM is already shutting down, so the hook cannot be removed.
     }
   }
 }

@@ -32,7 +32,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Measures each figure beside its bound, and prints a table or JSON. */
+/** Measures Paddock against each benchmark's baseline, and prints a table or JSON. */
 @Command(
     name = "./paddock benchmark",
     customSynopsis =
@@ -54,7 +54,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     },
     subcommands = WorkerCommand.class)
 public final class BenchmarkCommand implements Callable<Integer> {
-  /** As the tools for operators have it. */
+  /** The environment variable with the Redis password, which the CLI reads too. */
   private static final String PASSWORD_VARIABLE = "PADDOCK_REDIS_PASSWORD";
 
   @Spec private @Nullable CommandSpec spec;
@@ -63,7 +63,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
       names = {"-h", "--help"},
       usageHelp = true,
       description = "print this text")
-  @SuppressWarnings("UnusedVariable") // picocli looks at it
+  @SuppressWarnings("UnusedVariable") // read by picocli
   private boolean help;
 
   @Option(
@@ -113,14 +113,9 @@ public final class BenchmarkCommand implements Callable<Integer> {
       description = "with --redis: write a text bar chart to this new file")
   private @Nullable Path plot;
 
-  /** Makes the command. */
   public BenchmarkCommand() {}
 
-  /**
-   * Runs the command and ends the JVM.
-   *
-   * @param args the arguments
-   */
+  /** Runs the command and exits with its exit code. */
   public static void main(String[] args) {
     System.exit(commandLine(new BenchmarkCommand()).execute(args));
   }
@@ -141,7 +136,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
     return line;
   }
 
-  /** Repeats no argument that may be or hold a password. */
+  /** Describes a usage error without echoing any argument that may contain a password. */
   private static String mistake(ParameterException e, String[] args) {
     if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
       String first = unmatched.getUnmatched().get(0);
@@ -155,7 +150,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
     boolean repeats =
         Arrays.stream(args)
             .filter(arg -> arg.contains("@"))
-            // Of a list, the first part is complained of.
+            // For a comma-separated list, the error message quotes the first element.
             .map(arg -> arg.replaceFirst("^--[a-z-]+=", "").split(",", -1)[0])
             .anyMatch(text::contains);
     return repeats ? "misplaced argument (not shown: it may hold a password)" : text;
@@ -205,16 +200,11 @@ public final class BenchmarkCommand implements Callable<Integer> {
   }
 
   /**
-   * Measures somebody's server.
+   * Benchmarks the user's own Redis, and returns the exit code.
    *
-   * @param given the server; is never shown
-   * @param password for a URI that has none; null for none
-   * @param rounds how much
-   * @param json whether to print JSON
-   * @param plot where to write bars to; null for nowhere
-   * @param out takes the table or the JSON
-   * @param progress takes everything else
-   * @return the exit code
+   * @param given the Redis URI, which is never printed
+   * @param password used if the URI has no password
+   * @param plot the file for the bar chart, or null for no chart
    */
   static int runOn(
       String given,
@@ -270,7 +260,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
     return unmeasured.isEmpty() ? 0 : 1;
   }
 
-  /** Looked at before anything is measured; empty if nothing speaks against it. */
+  /** Returns why the file cannot be created, or an empty string if it can. */
   private static String whyNotWritten(Path plot) {
     if (Files.exists(plot, LinkOption.NOFOLLOW_LINKS)) {
       return "the file already exists";
@@ -290,12 +280,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
             .reduce("", String::concat);
   }
 
-  /**
-   * Checks which figures were chosen.
-   *
-   * @return the figures, in the order of the table
-   * @throws ParameterException if there is none of that name
-   */
+  /** Returns the benchmarks that {@code --only} selects, in table order. Rejects unknown names. */
   Set<Figure> figures() {
     for (String name : only) {
       if (!Figure.titles().contains(name)) {
@@ -316,16 +301,10 @@ public final class BenchmarkCommand implements Callable<Integer> {
   }
 
   /**
-   * Measures figures and prints what came of it.
+   * Runs the benchmarks, prints their results to {@code out}, and returns the exit code.
    *
-   * @param scale how much
-   * @param figures which
-   * @param command the command line, for the report
-   * @param json whether to print JSON
+   * @param command the command line to show in the report
    * @param check whether a missed target is a failure
-   * @param out takes the table or the JSON
-   * @param progress takes everything else
-   * @return the exit code
    */
   static int run(
       Scale scale,

@@ -6,7 +6,7 @@ package dev.paddock.benchmarks;
 
 import org.jspecify.annotations.Nullable;
 
-/** A figure can't be measured. */
+/** Thrown when a benchmark cannot be run or published. */
 final class BenchmarkException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One thread reads many different cached keys without waiting for any reply. */
 final class Bursts {
-  /** Gives 50,000 calls in both the quick and the full run. */
+  /** Multiplies the number of cold keys, for 50,000 calls in both quick and full runs. */
   private static final int CALLS_PER_STORM_KEY = 5;
 
   private Bursts() {}
@@ -49,7 +49,7 @@ final class Bursts {
     return worker.await(Report.BurstRead.class, Bench.LIMIT);
   }
 
-  /** Runs in the worker. */
+  /** Makes one burst of reads. This method runs in the worker JVM. */
   static Report run(AsyncReader reader, Order.Burst order) throws Exception {
     List<String> keys = IntStream.range(0, order.calls()).mapToObj(i -> "burst-" + i).toList();
     byte[] value = Worker.value();

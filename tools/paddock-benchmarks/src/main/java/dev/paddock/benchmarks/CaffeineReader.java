@@ -8,10 +8,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.time.Duration;
 
-/**
- * Reads by Caffeine alone, as its guide has it for a loader given with the call: {@code
- * Cache.get(key, mappingFunction)}. Nothing is shared between processes.
- */
+/** Reads through Caffeine's {@code get(key, mappingFunction)}. Processes share nothing. */
 final class CaffeineReader implements StoringReader, InvalidatingReader {
   private static final int MAXIMUM_SIZE = 100_000;
 

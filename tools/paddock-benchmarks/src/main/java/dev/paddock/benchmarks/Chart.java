@@ -111,7 +111,7 @@ final class Chart {
     return AXIS_LEFT + (int) Math.round((log2(ratio) - low) / (high - low) * AXIS_WIDTH);
   }
 
-  /** StrictMath gives the same file on every machine. */
+  /** Uses StrictMath, so that every machine generates the same SVG. */
   private static double log2(double value) {
     return StrictMath.log(value) / StrictMath.log(2);
   }

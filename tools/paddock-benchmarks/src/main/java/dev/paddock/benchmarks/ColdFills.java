@@ -7,7 +7,7 @@ package dev.paddock.benchmarks;
 import java.io.IOException;
 import java.util.List;
 
-/** Reads of keys that nobody has stored. */
+/** Measures the latency and throughput of reading keys that are not cached yet. */
 final class ColdFills {
   private static final int WARM_ROUNDS = 5;
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Commands that one caller costs, alone. */
+/** Counts the Redis commands of an uncontended hit, cold fill and refresh. */
 final class CommandCounts {
   private static final long REFRESH_SECONDS_MAX = 30;
 
@@ -42,7 +42,7 @@ final class CommandCounts {
               .<Integer, byte[]>cache("counted", Codecs.bytes())
               .serveStaleFor(Duration.ofMinutes(5))
               .build();
-      // The server learns the scripts.
+      // Load the scripts into Redis before counting.
       cache.get(-1, key -> value);
       cache.expire(-1);
 

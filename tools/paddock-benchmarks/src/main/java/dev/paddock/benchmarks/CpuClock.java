@@ -13,8 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The processor time of this process. On Linux it is the sum over the threads there are, to the
- * nanosecond; the system's own figure for a process has steps of 10 ms, as long as a whole herd.
+ * Reads the CPU time of this process. On Linux it sums the live threads' times in nanoseconds,
+ * because the per-process counter has a resolution of 10 ms, too coarse for one thundering herd.
  */
 final class CpuClock {
   private static final Path TASKS = Path.of("/proc/self/task");

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 
-/** The figures, in the order of the table. */
+/** The available benchmarks, in the order in which they are reported. */
 enum Figure {
   HIT("hit", "hits with one key per thread, against plain Lettuce") {
     @Override

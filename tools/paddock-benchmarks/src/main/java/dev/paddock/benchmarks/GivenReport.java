@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What was measured on a given server, as a table, bars or JSON. */
+/** Formats the results of {@link GivenServer} as a table, a bar chart or JSON. */
 final class GivenReport {
   private static final int BAR_MAX = 60;
 
@@ -50,7 +50,7 @@ final class GivenReport {
     return String.format(Locale.ROOT, "%12.3f%10.3f", micros.p50() / 1e3, micros.p99() / 1e3);
   }
 
-  /** Bars from zero; those of one measurement have one scale, and each says its value. */
+  /** Draws a text bar chart. Bars start at zero, and each measurement has its own scale. */
   static String plot(List<GivenServer.Measured> all) {
     StringBuilder text = new StringBuilder();
     text.append(

@@ -53,12 +53,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures a server that belongs to somebody else and holds data: one connection's commands,
- * Paddock and bare in turns. All keys have names of this run, a TTL, and are removed in the end by
- * name; no command looks through keys, and none changes a setting.
+ * Benchmarks a user's own Redis, alternating between Paddock and plain commands.
+ *
+ * <p>The server may hold real data. The run's keys therefore have a unique prefix and a TTL, and
+ * are deleted by name at the end. No command scans keys or changes a setting.
  */
 final class GivenServer implements AutoCloseable {
-  /** Should this process be killed, its keys are gone after so long. */
+  /** The TTL of the run's keys, which removes them if this process is killed. */
   private static final long KEY_MILLIS = 120_000;
 
   private static final Duration CONNECT = Duration.ofSeconds(30);
@@ -72,14 +73,12 @@ final class GivenServer implements AutoCloseable {
               + " return 0");
 
   /**
-   * What one measurement came to.
+   * The result of one stage. The component names are JSON fields.
    *
-   * @param what what was measured
-   * @param unit of the quantiles
-   * @param paddock of Paddock; null where there is no Paddock in it
-   * @param bare of the bare commands
-   * @param bareIs which commands these are
-   * @param note what else is to be known; empty for nothing
+   * @param what the name of the stage
+   * @param paddock Paddock's latency, or null if the stage does not use Paddock
+   * @param bare the baseline's latency
+   * @param bareIs a description of the baseline's commands
    */
   record Measured(
       String what,
@@ -106,17 +105,12 @@ final class GivenServer implements AutoCloseable {
   private long lastToken;
   private int made;
 
-  /**
-   * Connects.
-   *
-   * @throws IllegalArgumentException if the URI is none of a single server; does not show it
-   */
+  /** Connects, or throws IllegalArgumentException if the URI does not name a single server. */
   GivenServer(String uri, int rounds, PrintStream progress) {
     this.rounds = rounds;
     this.progress = progress;
     checkKind(uri);
-    // Paddock's own reading of the URI comes first, and its own connecting: they say what is wrong,
-    // and no password.
+    // Let Paddock parse the URI and connect first, because its errors omit the password.
     LettuceRedis.connect(uri);
     checkRole(uri);
     client = RedisClient.create(RedisURI.create(uri));
@@ -146,7 +140,7 @@ final class GivenServer implements AutoCloseable {
     }
   }
 
-  /** A replica takes no writes, and only the first of them would say so. */
+  /** Rejects a replica up front, instead of failing at the first write. */
   private static void checkRole(String uri) {
     try (LettuceServers servers = LettuceServers.create(CONNECT);
         StatefulRedisConnection<byte[], byte[]> connection =
@@ -155,20 +149,19 @@ final class GivenServer implements AutoCloseable {
         throw new StoreException("it is a replica: name its primary", null, false);
       }
     } catch (RedisCommandExecutionException e) {
-      // No right to INFO, which measuring does not take.
+      // The ACL forbids INFO, which the benchmark itself does not need.
       return;
     }
   }
 
-  /** One of the measurements. */
   private interface Stage {
     Measured run() throws InterruptedException;
   }
 
   /**
-   * Measures everything, in the order of the report.
+   * Runs all stages in order.
    *
-   * @param unmeasured takes the stage that fails and those after it, which would measure an outage
+   * @param unmeasured receives a failed stage and all later ones, which would measure an outage
    */
   List<Measured> measure(List<Unmeasured> unmeasured) throws InterruptedException {
     Map<String, Stage> stages = new LinkedHashMap<>();
@@ -194,7 +187,7 @@ final class GivenServer implements AutoCloseable {
     return all;
   }
 
-  /** Why something has failed. Other words of a server than these may repeat a password. */
+  /** Describes a failure. Quotes only known Redis errors, because others may echo a password. */
   static String reason(RuntimeException thrown) {
     for (Throwable each = thrown; each != null; each = each.getCause()) {
       String message = String.valueOf(each.getMessage());
@@ -226,7 +219,6 @@ final class GivenServer implements AutoCloseable {
     return (System.nanoTime() - start) / 1e3;
   }
 
-  /** Half of all took p50 at most, 99 of 100 took p99 at most. */
   record Quantiles(double p50, double p99) {}
 
   static Quantiles quantiles(double[] values) {
@@ -344,7 +336,6 @@ final class GivenServer implements AutoCloseable {
             (double) bareLoads.get() / herds));
   }
 
-  /** What a caller does. */
   private interface Call {
     @Nullable Object run(int caller) throws Exception;
   }
@@ -433,7 +424,7 @@ final class GivenServer implements AutoCloseable {
             : "the counter " + counter + " was there before, is newer now, and stays");
   }
 
-  /** The other waits by then; the more often it has asked before, the less matters when. */
+  /** Lets the other thread start waiting. The delay is random so as not to align with its polls. */
   private static void pause() throws InterruptedException {
     TimeUnit.MILLISECONDS.sleep(ThreadLocalRandom.current().nextLong(50, 100));
   }
@@ -447,8 +438,8 @@ final class GivenServer implements AutoCloseable {
   }
 
   /**
-   * A lease's counter is shared by all names of its bucket, which may be somebody's: one is wanted
-   * that nobody has.
+   * Looks for a lock name whose fencing counter does not exist yet. All names in a bucket share one
+   * counter, so an existing counter belongs to the user's locks.
    */
   private void chooseLease() {
     for (int i = 0; i < NAMES_TRIED && !counterIsOurs; i++) {
@@ -458,7 +449,7 @@ final class GivenServer implements AutoCloseable {
     }
   }
 
-  /** As the protocol has it: 1024 buckets, whose slots lie 16 apart. */
+  /** Returns the key of a lock's fencing counter. There are 1,024 buckets, 16 slots apart. */
   private static String counterOf(String name) {
     int slot = SlotHash.getSlot(name) % 1024 * 16;
     for (int i = 0; ; i++) {
@@ -470,7 +461,7 @@ final class GivenServer implements AutoCloseable {
     }
   }
 
-  /** The name of a key's fence, {@code pdk:fence:{TAG}:key}, which tells the tag of its slot. */
+  /** Returns {@code pdk:fence:{TAG}:key}, which contains the hash tag for the key's slot. */
   private static String fenceOf(String key) {
     for (byte[] each : FencedWrite.raiseFloor(key.getBytes(UTF_8), 1).keys()) {
       String name = new String(each, UTF_8);
@@ -481,7 +472,6 @@ final class GivenServer implements AutoCloseable {
     throw new IllegalStateException("a fenced write names no fence");
   }
 
-  /** Removes all keys, by their names. */
   private void removeKeys() {
     for (String value : values) {
       redis.unlink(value.getBytes(UTF_8));
@@ -491,7 +481,7 @@ final class GivenServer implements AutoCloseable {
       redis.unlink((counter + ":" + leaseName).getBytes(UTF_8));
     }
     if (counterIsOurs && lastToken > 0) {
-      // Whoever has come to the bucket meanwhile has a greater token, and keeps the counter.
+      // If another lock has used the counter meanwhile, its value differs and it is kept.
       byte[][] keys = {counter.getBytes(UTF_8)};
       redis.eval(
           DELETE_IF_EQUAL,

@@ -12,7 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Herds: callers in many processes that ask for one key at the same moment. */
+/** Measures thundering herds: callers in many processes that miss one key at the same moment. */
 final class Herds {
   private static final int YOUNG_PAIRS = 3;
   private static final int RECIPE_HERDS = 5;
@@ -21,29 +21,15 @@ final class Herds {
   private static final long WARM_LOAD_MILLIS = 5;
   private static final int MANY_CALLERS = 200;
 
-  /** From the order to the moment at which all ask: long enough for all threads to be there. */
+  /** The delay before a herd starts, so that all caller threads are ready. */
   private static final long GATHER_MICROS = 60_000;
 
   private static final AtomicLong NUMBER = new AtomicLong();
 
-  /**
-   * One herd.
-   *
-   * @param loads how many
-   * @param p50Millis from the end of the load to the answer, for half of the callers
-   * @param p99Millis the same, for 99 of 100
-   * @param jvmCpuMillis processor time of all JVMs
-   * @param redisCpuMillis processor time of Redis
-   */
+  /** The result of one herd. Its percentiles time each call from the end of the first load. */
   record Herd(
       int loads, double p50Millis, double p99Millis, double jvmCpuMillis, double redisCpuMillis) {}
 
-  /**
-   * A herd whose commands were counted.
-   *
-   * @param loads how many
-   * @param commands how many
-   */
   record Counted(int loads, double commands) {}
 
   private final List<Line> lines = new ArrayList<>();
@@ -112,7 +98,8 @@ final class Herds {
   }
 
   /**
-   * The side that goes first also warms up Lettuce for the other, so fleets alternate the order.
+   * Measures the first herds of newly started JVMs. The side that goes first warms up Lettuce for
+   * the other, so the caller alternates the order.
    */
   private static void firstHerds(Bench bench, boolean paddockFirst, Pairs p50, Pairs p99)
       throws IOException, InterruptedException {
@@ -146,7 +133,7 @@ final class Herds {
     Scale scale = bench.scale();
     int most = 2 * scale.processes();
     List<WorkerProcess> fleet = bench.fleet(most);
-    // Subscriptions are opened, scripts are known.
+    // Open the subscriptions and load the scripts before counting.
     for (int i = 0; i < 2; i++) {
       run(bench, fleet, Way.PADDOCK, scale.callers(), WARM_LOAD_MILLIS);
       run(bench, fleet, Way.BARE, scale.callers(), WARM_LOAD_MILLIS);
@@ -170,12 +157,7 @@ final class Herds {
     return lines;
   }
 
-  /**
-   * The size of a herd.
-   *
-   * @param processes how many
-   * @param callers in each of them
-   */
+  /** The number of processes in a herd, and the number of callers in each process. */
   record Size(int processes, int callers) {}
 
   static List<Size> sizes(Scale scale) {
@@ -186,7 +168,7 @@ final class Herds {
         new Size(scale.processes(), MANY_CALLERS));
   }
 
-  /** Lets the JVMs compile what a herd runs, for every client alike. */
+  /** Warms up the JIT equally for all contenders. */
   private static void warm(Bench bench, List<WorkerProcess> fleet) throws InterruptedException {
     for (int i = 0; i < 2; i++) {
       for (Way way : List.of(Way.PADDOCK, Way.BARE, Way.RECIPE)) {
@@ -207,7 +189,7 @@ final class Herds {
     }
   }
 
-  /** Runs a herd beside MONITOR, which slows Redis down, so its times are not looked at. */
+  /** Counts the commands of one herd. Ignores its latencies, because MONITOR slows Redis. */
   static Counted counted(
       Bench bench, List<WorkerProcess> fleet, Way way, int callers, CommandCounter counter)
       throws InterruptedException {

@@ -5,11 +5,9 @@
 package dev.paddock.benchmarks;
 
 /**
- * One hold of a lease, in microseconds since 1970.
+ * One acquisition of a lock. Times are in microseconds since the epoch.
  *
- * @param askedMicros when the caller asked for it
- * @param beganMicros when the caller had it
- * @param endedMicros the last moment before the caller gave it back
- * @param token the fencing token; 0 if there is none
+ * @param endedMicros the time just before the release
+ * @param token the fencing token, or 0 if the lock has none
  */
 record Hold(long askedMicros, long beganMicros, long endedMicros, long token) {}

@@ -8,19 +8,14 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * The holds of one lease by all processes, in their order.
- *
- * <p>A way that lets two hold at once is no faster way, it is wrong: making this fails then.
- */
+/** All acquisitions of one lock by all processes, sorted by time. */
 final class Holds {
   private final List<Hold> inOrder;
 
   /**
-   * Puts holds in order, and checks that there was one at a time.
+   * Sorts the holds and verifies them, because the speed of an incorrect lock is meaningless.
    *
-   * @param holds in any order
-   * @throws BenchmarkException if two overlap, or a token is not greater than the one before
+   * @throws BenchmarkException if two holds overlap, or a fencing token does not increase
    */
   Holds(List<Hold> holds) {
     inOrder =
@@ -44,13 +39,13 @@ final class Holds {
     return inOrder.size();
   }
 
-  /** Holds per second, of those that began before the end. */
+  /** Returns the acquisitions per second, ignoring those after {@code endMicros}. */
   double perSecond(long startMicros, long endMicros) {
     long within = inOrder.stream().filter(hold -> hold.beganMicros() < endMicros).count();
     return within * 1e6 / (endMicros - startMicros);
   }
 
-  /** From the end of a hold to the beginning of the next, where somebody was waiting already. */
+  /** Returns a quantile of the time from a release to the next acquisition, if a thread waited. */
   double handOverMicros(double part) {
     if (!hasHandOver()) {
       throw new BenchmarkException("no thread waited for the lock", null);
@@ -63,7 +58,7 @@ final class Holds {
   }
 
   private double[] handOvers() {
-    // The earliest that any of the later holds was asked for.
+    // asked[i] is the earliest request time of hold i and all later holds.
     long[] asked = new long[inOrder.size()];
     long earliest = Long.MAX_VALUE;
     for (int i = inOrder.size() - 1; i >= 0; i--) {

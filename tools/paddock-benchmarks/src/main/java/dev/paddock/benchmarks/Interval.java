@@ -6,7 +6,7 @@ package dev.paddock.benchmarks;
 
 import java.util.Arrays;
 
-/** A 95% confidence interval of a median. Both ends belong to it. */
+/** A 95% confidence interval of a median, with inclusive bounds. */
 record Interval(double low, double high) {
   /**
    * Takes the interval from the ranks of the samples, which assumes nothing about their

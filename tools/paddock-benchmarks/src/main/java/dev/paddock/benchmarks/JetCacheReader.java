@@ -15,10 +15,10 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads by JetCache on Lettuce: {@code Cache.computeIfAbsent(key, loader)} with {@code
- * cachePenetrateProtect(true)}, built by its builders; {@code @Cached} with
- * {@code @CachePenetrationProtect} comes to the same. The encoder writes the time of expiry and the
- * bytes as they are, in place of Java's serialization.
+ * Reads through JetCache on Lettuce, using {@code computeIfAbsent} with {@code
+ * cachePenetrateProtect(true)}. This is equivalent to {@code @Cached} with
+ * {@code @CachePenetrationProtect}. Values are stored as an expiry time and raw bytes, to avoid
+ * Java serialization.
  */
 final class JetCacheReader implements StoringReader, InvalidatingReader {
   private static final int LOCAL_LIMIT = 100_000;
@@ -26,12 +26,7 @@ final class JetCacheReader implements StoringReader, InvalidatingReader {
   private final RedisClient client;
   private final Cache<String, byte[]> cache;
 
-  /**
-   * Connects.
-   *
-   * @param uri where Redis is
-   * @param twoLevels whether a Caffeine cache of JetCache's is in front
-   */
+  /** Connects to Redis. With {@code twoLevels}, puts JetCache's Caffeine cache in front of it. */
   JetCacheReader(String uri, boolean twoLevels) {
     client = RedisClient.create(uri);
     Cache<String, byte[]> remote =

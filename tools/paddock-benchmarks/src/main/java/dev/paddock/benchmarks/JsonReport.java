@@ -7,17 +7,12 @@ package dev.paddock.benchmarks;
 import java.util.List;
 
 /**
- * All that a run has found, as JSON has it.
+ * The results of a run, as printed by {@code --json}.
  *
- * @param command the command line
- * @param began when, ISO 8601
- * @param processors of the machine
+ * @param began the start time, in ISO 8601
  * @param machine the CPU model and the operating system
- * @param java the version
- * @param redis the version
- * @param quick whether sizes were reduced
- * @param lines the table
- * @param unmeasured what could not be measured
+ * @param java the Java version
+ * @param redis the Redis version
  */
 record JsonReport(
     String command,

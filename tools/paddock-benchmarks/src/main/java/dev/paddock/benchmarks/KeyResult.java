@@ -7,17 +7,12 @@ package dev.paddock.benchmarks;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * One of the few results that a report leads with.
- *
- * @param row its definition
- * @param description what it measures, for a reader who does not know the benchmarks
- */
+/** A headline result, with a description for readers who do not know the benchmarks. */
 record KeyResult(Row row, String description) {
-  /** These rows are the same in a quick run. */
+  /** Any scale will do, because the headline rows are the same in quick and full runs. */
   private static final Scale SCALE = Scale.fullRun(1);
 
-  /** Adopted Spring caches come first. */
+  /** The headline results in display order, starting with adopted Spring caches. */
   static final List<KeyResult> ALL =
       List.of(
           new KeyResult(

@@ -12,17 +12,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Leases: one that nobody else wants, one that threads in many processes want, and one by a
- * majority of servers.
- */
+/** Measures locks: uncontended, contended by several processes, and with Redlock. */
 final class Leases {
   private static final int WARM_ROUNDS = 15;
 
   private static final int SERVERS = 5;
   private static final LockSample.Workload NO_PAUSES = new LockSample.Workload(1000, 0, 0);
 
-  /** Long enough for others to get it, short enough for some to be waiting at all times. */
+  /** The pauses let other threads get the lock, but are so short that some thread always waits. */
   private static final LockSample.Workload PAUSES = new LockSample.Workload(1000, 10_000, 0);
 
   private Leases() {}
@@ -65,7 +62,7 @@ final class Leases {
     int calls = bench.scale().countedCalls();
     try (PaddockLocker locker = new PaddockLocker(bench.server().uri());
         CommandCounter counter = CommandCounter.on(bench.server())) {
-      // The server learns the scripts.
+      // Load the scripts into Redis before counting.
       locker.acquire("counted").release();
       counter.reset();
       for (int i = 0; i < calls; i++) {
@@ -104,7 +101,7 @@ final class Leases {
         Rows.NO_PAUSE_WAIT.of(atOnce.longest));
   }
 
-  /** What slices of both ways came to. */
+  /** Paired samples of Paddock's lock and the polling lock under contention. */
   private static final class Slices {
     final Pairs rate = new Pairs();
     final Pairs handOver = new Pairs();
@@ -135,7 +132,7 @@ final class Leases {
         int count = bench.scale().majorityPairs();
         Report.Paired one = byMajority(worker, uris, false, count);
         Report.Paired two = byMajority(worker, uris, true, count);
-        // ACQUIRE and RELEASE, and in the second case COMMIT; now and then a look at the server.
+        // Expect ACQUIRE and RELEASE, plus COMMIT in the second case, and a rare status check.
         if (one.scripts() > 2.5 || two.scripts() < 3) {
           throw new IllegalStateException(
               "unexpected number of Redlock rounds: "
@@ -170,7 +167,7 @@ final class Leases {
     return row.of(pairs);
   }
 
-  /** Runs beside MONITOR, which slows Redis down, so times are not looked at. */
+  /** Returns the commands per acquisition. Ignores latencies, because MONITOR slows Redis. */
   private static double counted(
       Bench bench, List<WorkerProcess> fleet, Way way, CommandCounter counter)
       throws InterruptedException {

@@ -12,16 +12,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Paddock beside other libraries of the JVM: in each round all of them are measured, one after the
- * other, on the same server, by the same processes, with the same values. The bound of a line is
- * the other library. Which call of it is used is said at its reader.
+ * Compares Paddock with other JVM libraries. Each round measures every library in turn, with the
+ * same server, workers and values. Each library's {@link Reader} documents which API it calls.
  */
 final class Libraries {
 
   private static final int MANY_THREADS = 16;
   private static final long MANY_LOAD_MICROS = 1000;
 
-  /** Of the keys of a storm: what locks a whole cache takes its time for each of them. */
+  /** Reduces the number of keys, because libraries that lock the whole cache load them serially. */
   private static final int MANY_KEYS_PART = 50;
 
   private static final int LATE_KEYS = 10;
@@ -29,14 +28,14 @@ final class Libraries {
   private static final long WARM_LOAD_MILLIS = 5;
   private static final int WARM_KEYS_MIN = 10;
 
-  /** Those that load. Caffeine keeps its values in the process. */
+  /** The libraries that run a loader on a miss. */
   static final List<Way> LOADING =
       List.of(Way.CAFFEINE, Way.SPRING, Way.SPRING_LOCKING, Way.REDISSON, Way.JETCACHE);
 
   static final List<Way> REMOTE =
       List.of(Way.SPRING, Way.SPRING_LOCKING, Way.REDISSON, Way.JETCACHE);
 
-  /** Those that keep values in the process. */
+  /** The libraries that cache values in local memory. */
   static final List<Way> NEAR = List.of(Way.CAFFEINE, Way.REDISSON_NEAR, Way.JETCACHE_TWO_LEVELS);
 
   private final Bench bench;
@@ -64,7 +63,7 @@ final class Libraries {
     return libraries.lines;
   }
 
-  /** Paddock's values, each beside that of a library. */
+  /** For each library, its samples paired with Paddock's. */
   private static final class Sides {
     private final Map<Way, Pairs> pairs = new EnumMap<>(Way.class);
 
@@ -87,8 +86,6 @@ final class Libraries {
   private void add(LibraryMetric metric, Sides sides) {
     sides.pairs.forEach((library, pairs) -> lines.add(metric.row(library).of(pairs)));
   }
-
-  // ---------------------------------------------------------------- herds
 
   private void herds() throws IOException, InterruptedException {
     List<WorkerProcess> fleet = bench.freshFleet(scale.processes());
@@ -147,7 +144,7 @@ final class Libraries {
     return herd.commands();
   }
 
-  /** Opens the connections, and lets the JVMs compile what a herd runs. */
+  /** Opens the connections and warms up the JIT. */
   private void warm(List<WorkerProcess> fleet, Way way) throws InterruptedException {
     for (WorkerProcess worker : fleet) {
       String prefix = prefix(worker);
@@ -164,8 +161,6 @@ final class Libraries {
   private String prefix(WorkerProcess worker) {
     return "library-" + worker.pid() + "-" + round++ + "-";
   }
-
-  // ---------------------------------------------------------------- fills
 
   private void fills(WorkerProcess worker) throws InterruptedException {
     List<Way> all = new ArrayList<>(REMOTE);
@@ -203,8 +198,6 @@ final class Libraries {
     return worker.await(Report.Filled.class, Bench.LIMIT);
   }
 
-  // ---------------------------------------------------------------- hits
-
   private void hits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.libraryRounds();
     add(LibraryMetric.HIT_1, slices(worker, Way.PADDOCK, REMOTE, 1, rounds));
@@ -232,8 +225,6 @@ final class Libraries {
     }
     return pairs;
   }
-
-  // ---------------------------------------------------------------- late fills
 
   private void lateFills(WorkerProcess worker) throws InterruptedException {
     double ours = outdated(worker, Way.PADDOCK);

@@ -6,7 +6,7 @@ package dev.paddock.benchmarks;
 
 import java.util.List;
 
-/** What is measured of Paddock and of other libraries. Each library gives one row. */
+/** The metrics of the library comparison. Each has one row per library. */
 enum LibraryMetric {
   LOADS("most loads", "max loads per herd", ""),
   COMMANDS("commands", "commands per herd", ""),

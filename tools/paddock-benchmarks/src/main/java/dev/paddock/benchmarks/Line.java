@@ -8,19 +8,16 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of the table.
+ * The measured result for one {@link Row}.
  *
- * @param figure the name of the figure
  * @param what the stable identifier of the row
- * @param label the name of the row in tables
- * @param unit of the two values; empty for a count
- * @param paddock Paddock's value, a median
- * @param bound the bound's, a median; null if there is none
- * @param ratio the median of the pairs' ratios; null without a bound
- * @param min the lowest ratio, or without a bound the lowest value; null if there is one value only
- * @param max the highest
- * @param interval the confidence interval of that median ratio or value; null where min is
- * @param target what is hoped for; null if the figure is reported only
+ * @param unit empty for a count
+ * @param paddock the median of Paddock's samples
+ * @param bound the median of the baseline's samples, or null without a baseline
+ * @param ratio the median of the paired ratios, or null without paired samples
+ * @param min the lowest ratio, or the lowest value without a baseline; null for a single value
+ * @param max the highest ratio or value
+ * @param interval the confidence interval of the median ratio or value; null if {@code min} is
  */
 record Line(
     String figure,
@@ -39,7 +36,7 @@ record Line(
     return hasVerdict() && Boolean.FALSE.equals(reached());
   }
 
-  /** Whether there is a target, and the samples show on which side of it Paddock is. */
+  /** Returns whether there is a target, and it is clearly either met or missed. */
   boolean hasVerdict() {
     return Boolean.TRUE.equals(resolved());
   }
@@ -54,8 +51,8 @@ record Line(
   }
 
   /**
-   * False if the target is a ratio within the interval, whichever side the median is on; null if
-   * there is no target.
+   * Returns false if the target ratio is within the confidence interval, and null if there is no
+   * target.
    */
   @JsonProperty
   @Nullable Boolean resolved() {
@@ -67,7 +64,7 @@ record Line(
         || target.isReached(interval.low()) == target.isReached(interval.high());
   }
 
-  /** Whether the median reaches the target; null if there is none. */
+  /** Returns whether the median meets the target, or null if there is no target. */
   @JsonProperty
   @Nullable Boolean reached() {
     Target hoped = target;

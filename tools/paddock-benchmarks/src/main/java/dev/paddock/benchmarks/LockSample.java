@@ -20,7 +20,7 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
   private static final long START_DELAY_MICROS = 60_000;
   private static final long MAX_MILLIS = 60_000;
 
-  /** How long a thread holds the lock, and its longest random and its fixed pause afterwards. */
+  /** How long a thread holds the lock. It then pauses for a random time plus a fixed time. */
   record Workload(long holdMicros, long randomPauseMicros, long pauseMicros) {}
 
   /** Takes a sample. If a stalled machine leaves it without contention, takes a longer one. */

@@ -4,24 +4,17 @@
  */
 package dev.paddock.benchmarks;
 
-/** One way to take a lease. Thread-safe. */
+/** A lock implementation to measure. Thread-safe. */
 interface Locker extends AutoCloseable {
-  /** What was taken. */
   interface Held {
-    /** The fencing token; 0 if this way has none. */
+    /** Returns the fencing token, or 0 if this lock has none. */
     long token();
 
-    /** Gives it back, and waits until that is done. */
+    /** Releases the lock, and waits for the reply. */
     void release();
   }
 
-  /**
-   * Takes a lease; waits for it if another has it.
-   *
-   * @param name the lease
-   * @return the lease
-   * @throws Exception if that failed
-   */
+  /** Acquires the named lock, waiting if it is held. */
   Held acquire(String name) throws Exception;
 
   @Override

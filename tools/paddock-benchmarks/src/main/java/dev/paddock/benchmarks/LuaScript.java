@@ -11,14 +11,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Texts of scripts. */
+/** The Lua scripts and expiry times that the baselines use. */
 final class LuaScript {
-  /** Longer than any run. */
+  /** The TTL of cached values, which is long enough that none expires during a benchmark. */
   static final long TTL_MILLIS = 3_600_000;
 
   static final long LEASE_MILLIS = 10_000;
 
-  /** Frees the lock of a recipe, if it is its owner's. */
+  /** Releases a SET NX lock if the caller still owns it. */
   static final byte[] COMPARE_AND_DELETE =
       bytes(
           "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end"
@@ -30,12 +30,12 @@ final class LuaScript {
     return resource("/dev/paddock/benchmarks/" + name);
   }
 
-  /** A script of Paddock, as it is sent: behind the prelude, and with the rules inside. */
+  /** Assembles one of Paddock's cache scripts as Paddock does, with common.lua and rules.lua. */
   static byte[] ofPaddock(String name) {
     return bytes(texts("common.lua") + texts(name).replace("-- rules.lua\n", texts("rules.lua")));
   }
 
-  /** A script of Redlock that tries the usual case first, as it is sent. */
+  /** Assembles one of Paddock's Redlock scripts as Paddock does, with its fast path first. */
   static byte[] ofRedlock(String name) {
     return bytes(
         texts("lease_start.lua", "redlock_start.lua")

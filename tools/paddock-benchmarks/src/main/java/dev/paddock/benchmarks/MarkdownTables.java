@@ -103,7 +103,7 @@ final class MarkdownTables {
     return table.toString();
   }
 
-  /** A table of all values of one benchmark, which has no targets; empty if it has not run. */
+  /** Formats all results of a benchmark without targets, or nothing if it has not run. */
   private static String values(List<Line> lines, Figure figure, String title) {
     String rows =
         lines.stream()

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** What a process keeps. */
+/** Measures Paddock's use of heap and Redis memory. */
 final class Memory {
 
   private static final Duration LIMIT = Duration.ofMinutes(15);

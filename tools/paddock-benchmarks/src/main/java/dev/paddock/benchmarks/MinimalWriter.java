@@ -28,9 +28,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The least that a cache writer must do to protect a miss: it waits for Paddock's script that
- * claims the key, and sends the one that ends the load in the background, as Spring sends its put.
- * It has no waiting, renewal or failure handling, so it is a baseline and not a usable cache.
+ * The simplest cache writer that follows Paddock's protocol on a miss. It waits for the claim
+ * script, and sends the fill or release in the background, as Spring does with a put. It has no
+ * waiting, renewal or failure handling, so it is a baseline and not a usable cache.
  */
 final class MinimalWriter implements RedisCacheWriter {
   private static final HexFormat HEX = HexFormat.of();

@@ -25,7 +25,7 @@ enum Mix {
   static final int KEYS = 10_000;
   static final String PREFIX = "mix-";
 
-  /** Three values in four have the first size, one in five the second, and the rest the third. */
+  /** The value sizes, used for 75%, 20% and 5% of the keys. */
   static final List<Integer> VALUE_BYTES = List.of(200, 2_000, 20_000);
 
   private static final List<byte[]> VALUES = VALUE_BYTES.stream().map(byte[]::new).toList();
@@ -53,7 +53,7 @@ enum Mix {
     return VALUES.get(key % 20 == 10 ? 2 : key % 4 == 3 ? 1 : 0);
   }
 
-  /** Draws calls that count their loads. The same seed gives every reader the same calls. */
+  /** Generates random calls that increment {@code loads} on a miss. The seed determines them. */
   List<Runnable> calls(AnnotatedReader reader, int count, long seed, AtomicInteger loads) {
     SplittableRandom random = new SplittableRandom(seed);
     Semaphore pool = new Semaphore(connections, true);

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** What 200 callers of 10 keys notice of a server that fails under them. */
+/** Measures how a Redis outage affects 200 callers that read 10 keys. */
 final class Outages {
   private static final int CALLERS = 200;
   private static final int KEYS = 10;
@@ -35,7 +35,7 @@ final class Outages {
   private static final long LOOK_MILLIS = 5;
   private static final double BACK_MILLIS = 2_000;
 
-  /** What is done to the server. */
+  /** The ways in which Redis fails. */
   private enum Kind {
     FROZEN("frozen", "frozen") {
       @Override
@@ -110,7 +110,7 @@ final class Outages {
     abstract void end(RedisServerProcess server);
   }
 
-  /** One server, one process, and the callers in it. */
+  /** One outage of one server, with its callers and their measurements. */
   private static final class Run {
     private final RedisServerProcess server;
     private final Cache<String, String> cache;
@@ -170,7 +170,7 @@ final class Outages {
       if (!answeredDuringOutage.await(1, TimeUnit.MINUTES)) {
         throw new BenchmarkException("no call returned during the outage", null);
       }
-      // Whoever asks afterwards has the server fill the key, which is one more.
+      // Count now, because each key may be loaded once more when Redis is back.
       double[] perKey = new double[KEYS];
       for (int i = 0; i < KEYS; i++) {
         AtomicInteger of = loads.get("during" + i);
@@ -202,7 +202,7 @@ final class Outages {
       try {
         return server.console().text("EXISTS", key).equals("1");
       } catch (PaddockException e) {
-        // The connection of before the outage, which is made anew.
+        // The outage broke the console's connection. The next call reconnects.
         return false;
       }
     }

@@ -89,7 +89,7 @@ final class OutboxWrites {
       double outbox = throughOutbox(millis);
       double insert = directly(millis, true);
       double plain = directly(millis, false);
-      // Without the wait for the disk, the outbox's own work weighs the most.
+      // The outbox's relative overhead is highest when commits do not wait for the disk.
       setSynchronousCommit("off");
       double unflushedOutbox = throughOutbox(millis);
       double unflushedInsert = directly(millis, true);

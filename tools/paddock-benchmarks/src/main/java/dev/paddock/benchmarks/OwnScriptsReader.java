@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The very commands of Paddock's cold fill, sent by hand: what is left above this is what Paddock
- * spends in the process, what this has above {@link StepsReader} is what its scripts do.
+ * Sends the commands of Paddock's cold fill directly. Comparing Paddock with this reader shows its
+ * cost in the JVM, and comparing this reader with {@link StepsReader} shows the scripts' cost.
  */
 final class OwnScriptsReader extends ScriptsReader {
   private static final byte[] PLAIN_CHANNELS = {'P'};
@@ -62,7 +62,7 @@ final class OwnScriptsReader extends ScriptsReader {
     if (!answer[0].equals("GRANTED")) {
       throw new BenchmarkException("somebody else has " + name, null);
     }
-    // Owner, and the epoch and seq that the server made.
+    // The lease is identified by its owner, and by the epoch and sequence number from Redis.
     byte[] held = LuaScript.bytes(owner.substring(0, 33) + answer[3] + " " + answer[4]);
     byte[] loaded = source.load();
     byte[] stored = behindHeader(loaded);

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reads by Paddock, with the default options for calls. */
+/** Reads through a Paddock cache, with the default call options. */
 final class PaddockReader implements AsyncReader, InvalidatingReader {
   private static final long NEAR_ENTRIES = 100_000;
 
@@ -33,12 +33,12 @@ final class PaddockReader implements AsyncReader, InvalidatingReader {
     cache = near ? builder.nearMaxEntries(NEAR_ENTRIES).build() : builder.build();
   }
 
-  /** Allows for a busy machine: a timeout would turn the benchmark into one of an outage. */
+  /** Connects with a long timeout, so that a busy machine does not look like a Redis outage. */
   static Paddock connect(StoreFactory store) {
     return Paddock.newBuilder().store(store).connectTimeout(Duration.ofMinutes(1)).build();
   }
 
-  /** Keeps values in the process too, as long as it does by default. */
+  /** Creates a reader with a near cache that has the default TTL. */
   static PaddockReader near(StoreFactory store) {
     return new PaddockReader(store, true);
   }

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Measurements of Paddock and of a bound, made in turns: pairs, whose ratios are compared. */
+/** Paired samples of Paddock and a baseline, taken alternately. */
 final class Pairs {
   private final List<Double> ours = new ArrayList<>();
   private final List<Double> bounds = new ArrayList<>();
@@ -37,7 +37,7 @@ final class Pairs {
     return median(array(bounds));
   }
 
-  /** The median of the pairs' ratios, not the ratio of the medians: noise often meets both. */
+  /** Returns the median of the pairs' ratios, which cancels out noise that affects both sides. */
   double ratio() {
     return median(ratios());
   }
@@ -71,11 +71,7 @@ final class Pairs {
     return values.stream().mapToDouble(Double::doubleValue).toArray();
   }
 
-  /**
-   * Returns the median; of an even count, the mean of the two in the middle.
-   *
-   * @throws IllegalArgumentException if there are no values
-   */
+  /** Returns the median. For an even count, that is the mean of the two middle values. */
   static double median(double... values) {
     if (values.length == 0) {
       throw new IllegalArgumentException("no values");
@@ -86,13 +82,7 @@ final class Pairs {
     return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 
-  /**
-   * Returns the smallest value that so much of all values do not exceed.
-   *
-   * @param part above 0, at most 1
-   * @param values in any order
-   * @throws IllegalArgumentException if there are no values, or the part is out of range
-   */
+  /** Returns the nearest-rank quantile of unsorted values, for a fraction in (0, 1]. */
   static double quantile(double part, double... values) {
     if (values.length == 0 || !(part > 0 && part <= 1)) {
       throw new IllegalArgumentException("no quantile " + part + " of " + values.length);

@@ -29,17 +29,16 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * Leases by a majority of servers, and beside them the least that asking these servers takes: one
- * script sent to all of them at once over plain Lettuce, until the slowest has answered. And
- * Paddock's scripts sent in this way, which tells what they cost from what the process costs. One
- * thread at a time.
+ * Measures Paddock's Redlock against two baselines, which send a script to all servers through
+ * plain Lettuce and wait for the slowest reply. One sends a minimal script. The other sends
+ * Paddock's scripts, to separate their cost from the cost in the JVM. Not thread-safe.
  */
 final class Quorum implements AutoCloseable {
   private static final LeaseOptions OPTIONS =
       LeaseOptions.defaults().leaseTime(Duration.ofMillis(LuaScript.LEASE_MILLIS));
   private static final long LIMIT_SECONDS = 60;
 
-  // As docs/internals/protocol.md has them.
+  // These names are specified in docs/internals/protocol.md.
   private static final byte[] COUNTERS = LuaScript.bytes("pdk:{redlock}:c");
   private static final byte[] EPOCH = LuaScript.bytes("pdk:{redlock}:e");
   private static final byte[] FINGERPRINT = LuaScript.bytes("f");
@@ -53,7 +52,7 @@ final class Quorum implements AutoCloseable {
   private static final byte[] BARE_KEY = LuaScript.bytes("bare:lock");
   private static final byte[] BARE_COUNTERS = LuaScript.bytes("bare:counters");
 
-  /** To take what is free, and to count: no vote with a token can do with less. */
+  /** The minimal vote with a fencing token: takes the lock if free, and increments a counter. */
   private static final byte[] BARE_VOTE =
       LuaScript.bytes(
           "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then"
@@ -84,11 +83,9 @@ final class Quorum implements AutoCloseable {
   }
 
   /**
-   * Acquires by Paddock, by the bare votes and by Paddock's scripts sent by hand in turns, and
-   * releases without looking at the clock.
+   * Times acquisitions by Paddock and by both baselines in turn. Releases are not timed.
    *
-   * @param commit whether a second round is to be needed each time
-   * @param pairs how often
+   * @param commit whether to force a COMMIT round in every acquisition
    */
   Report.Paired measure(boolean commit, int pairs) throws Exception {
     level(0);
@@ -168,7 +165,7 @@ final class Quorum implements AutoCloseable {
     return nanos;
   }
 
-  /** Returns the token in the answer of a script of Paddock. */
+  /** Checks the status of a script's reply, and returns its fencing token. */
   private static byte[] answer(List<byte[]> reply, String expected) {
     String status = new String(reply.get(0), StandardCharsets.US_ASCII);
     if (!status.equals(expected)) {
@@ -177,7 +174,7 @@ final class Quorum implements AutoCloseable {
     return reply.get(2);
   }
 
-  /** Asks all servers at once, and waits for all. */
+  /** Sends a command to all servers concurrently, and waits for every reply. */
   private <T> List<T> all(Function<RedisAsyncCommands<byte[], byte[]>, RedisFuture<T>> command)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<CompletableFuture<T>> answers = new ArrayList<>();
@@ -189,14 +186,14 @@ final class Quorum implements AutoCloseable {
     return answers.stream().map(CompletableFuture::join).toList();
   }
 
-  /** Lets the servers finish what a majority was not waited for. */
+  /** Lets the slower servers catch up, because Paddock waits only for a majority. */
   private void settle() throws Exception {
     all(RedisAsyncCommands::ping);
   }
 
   /**
-   * Raises the counters of the bucket to the greatest of them, on each server by so much more than
-   * on the one before. With a step no two votes are the same, and none is a majority's.
+   * Sets server i's fencing counter to the highest counter plus {@code i * step}. A nonzero step
+   * makes all votes differ, which forces a COMMIT round.
    */
   private void level(int step) throws Exception {
     long greatest = 1;
@@ -215,7 +212,7 @@ final class Quorum implements AutoCloseable {
         .get(LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** How many scripts the servers have run for clients that knew them to be there. */
+  /** Returns the total number of EVALSHA calls on all servers. */
   private long scriptCalls() throws Exception {
     return all(redis -> redis.info("commandstats")).stream()
         .flatMap(String::lines)

@@ -6,22 +6,15 @@ package dev.paddock.benchmarks;
 
 import org.jspecify.annotations.Nullable;
 
-/** One way to read. Thread-safe, unless it says otherwise. */
+/** A cache implementation to measure. Thread-safe unless documented otherwise. */
 interface Reader extends AutoCloseable {
-  /** Makes a value. */
+  /** Loads a value on a miss. */
   @FunctionalInterface
   interface Source {
     byte[] load();
   }
 
-  /**
-   * Reads a value.
-   *
-   * @param key the key
-   * @param source makes the value if there is none; not used by a way that never loads
-   * @return the value; null if there is none and this way never loads
-   * @throws Exception if that failed
-   */
+  /** Returns the key's value, loading it on a miss. Readers that never load return null instead. */
   byte @Nullable [] read(String key, Source source) throws Exception;
 
   @Override

@@ -15,11 +15,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The usual recipe for a lock: SET NX PX with an owner, compare-and-delete to release, and another
- * attempt after 20 to 80 ms at random. Where nobody else wants it these are two bare round trips.
+ * The usual hand-written lock: SET NX PX, retried after a random 20 to 80 ms, and a
+ * compare-and-delete to release. Without contention it takes two round trips.
  *
- * <p>There are no fencing tokens, no renewal and no watch for the end; a command without an answer
- * is an error.
+ * <p>It has no fencing tokens, renewal or expiry detection, and a lost reply is an error.
  */
 final class RecipeLocker implements Locker {
   private static final long POLL_MILLIS_MIN = 20;

@@ -14,8 +14,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The usual recipe, done well: SET NX PX by each caller, compare-and-delete to release, and a poll
- * every 50 ms by whoever did not get the lock.
+ * The usual hand-written stampede protection: each caller tries SET NX PX, the winner loads and
+ * releases with compare-and-delete, and the others poll every 50 ms.
  */
 final class RecipeReader implements Reader {
   private static final long POLL_MILLIS = 50;
@@ -43,7 +43,7 @@ final class RecipeReader implements Reader {
         return value;
       }
       if ("OK".equals(redis.set(lock, token, SetArgs.Builder.nx().px(LuaScript.LEASE_MILLIS)))) {
-        // The holder before may have stored between the two commands.
+        // The previous holder may have stored the value between our GET and SET.
         value = redis.get(key);
         if (value == null) {
           value = source.load();

@@ -12,10 +12,7 @@ import org.redisson.client.codec.ByteArrayCodec;
 import org.redisson.client.codec.StringCodec;
 import org.redisson.codec.CompositeCodec;
 
-/**
- * Reads by an {@code RLocalCachedMap} with its default options; it never loads. The codec leaves
- * strings and bytes as they are.
- */
+/** Reads raw bytes through an {@code RLocalCachedMap} with default options. It never loads. */
 final class RedissonNearReader implements StoringReader {
   private final RedissonClient redisson;
   private final RLocalCachedMap<String, byte[]> map;

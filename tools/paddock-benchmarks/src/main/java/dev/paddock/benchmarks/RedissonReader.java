@@ -13,9 +13,8 @@ import org.redisson.client.codec.ByteArrayCodec;
 import org.redisson.config.Config;
 
 /**
- * Reads by an {@code RBucket}, and fills it under an {@code RLock} of the key: look, lock, look
- * again, load, store, unlock. The lock has no lease time of its own, so that Redisson's watchdog
- * renews it. All options have their defaults; the codec leaves bytes as they are.
+ * Reads raw bytes from an {@code RBucket}, and fills it with double-checked locking on a per-key
+ * {@code RLock}. All options have their defaults, so Redisson's watchdog renews the lock.
  */
 final class RedissonReader implements StoringReader, InvalidatingReader {
   private final RedissonClient redisson;

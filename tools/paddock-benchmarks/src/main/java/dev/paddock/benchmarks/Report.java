@@ -8,7 +8,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
 
-/** What a worker tells the coordinator: one line of JSON on its standard output. */
+/** A worker's reply to the coordinator, sent as a line of JSON on its standard output. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "report")
 @JsonSubTypes({
   @JsonSubTypes.Type(Report.Ready.class),
@@ -27,93 +27,59 @@ import java.util.List;
   @JsonSubTypes.Type(Report.Failed.class)
 })
 sealed interface Report {
-  /** It takes orders. */
+  /** The worker has started and accepts requests. */
   record Ready() implements Report {}
 
-  /**
-   * The end of {@link Order.Slice}.
-   *
-   * @param reads how many
-   * @param nanos in which time
-   */
+  /** The reply to {@link Order.Slice}. */
   record Sliced(long reads, long nanos) implements Report {}
 
-  /**
-   * The end of {@link Order.Fills}.
-   *
-   * @param nanos how long all took
-   * @param medianNanos how long one took
-   */
+  /** The reply to {@link Order.Fills}: the total time, and the median time of one read. */
   record Filled(long nanos, double medianNanos) implements Report {}
 
   /** How long {@link Order.Clear} or {@link Order.Writes} blocked the callers. */
   record Cleared(long nanos) implements Report {}
 
-  /** How long {@link Order.MixedCalls} took, and how many of the calls ran a load. */
+  /** The reply to {@link Order.MixedCalls}. Its CPU time is measured by {@link ThreadUsage}. */
   record Mixed(long nanos, int loads, long cpuNanos) implements Report {}
 
-  /** The answer to {@link Order.Usage}. */
+  /** The reply to {@link Order.Usage}. */
   record Used(long cpuNanos, long allocatedBytes) implements Report {}
 
-  /**
-   * The end of {@link Order.Herd}.
-   *
-   * @param loadEndMicros when the loads of this process ended
-   * @param answerMicros when the callers were answered
-   * @param cpuNanos the processor time that this process has taken
-   */
+  /** The reply to {@link Order.Herd}: when each load and call ended, and this JVM's CPU time. */
   record Herded(List<Long> loadEndMicros, List<Long> answerMicros, long cpuNanos)
       implements Report {}
 
-  /**
-   * The end of {@link Order.Late}.
-   *
-   * @param reads how many reads after a deletion found what had been loaded before it
-   */
+  /** The number of reads after an invalidation that returned a value loaded before it. */
   record Outdated(int reads) implements Report {}
 
   /**
-   * The end of {@link Order.Rest}.
+   * The reply to {@link Order.Rest}.
    *
-   * @param growthBytes how much more of the heap is in use after the keys than before
-   * @param flightBytes how much an open flight takes
-   * @param leftBytes how much more is in use after the flights than before
+   * @param growthBytes the heap growth after reading all keys
+   * @param flightBytes the heap used per in-flight load
+   * @param leftBytes the further growth that remains after those loads have ended
    */
   record Rested(long growthBytes, double flightBytes, long leftBytes) implements Report {}
 
-  /**
-   * The end of {@link Order.Alone}.
-   *
-   * @param medianNanos how long it took to take the lease and give it back
-   */
+  /** The reply to {@link Order.Alone}: the median time to acquire and release the lock. */
   record Taken(double medianNanos) implements Report {}
 
-  /**
-   * The end of {@link Order.Contend}.
-   *
-   * @param holds all that there were
-   * @param cpuNanos CPU time of this JVM
-   */
+  /** The reply to {@link Order.Contend}: this JVM's acquisitions and CPU time. */
   record Contended(List<Hold> holds, long cpuNanos) implements Report {}
 
   /** The duration of a burst, and how many of its calls ran the loader. */
   record BurstRead(long nanos, int loads) implements Report {}
 
   /**
-   * The end of {@link Order.Majority}.
+   * The reply to {@link Order.Majority}.
    *
-   * @param nanos how long each lease took
-   * @param boundNanos how long the bare votes took that followed it
-   * @param handNanos how long its own scripts took, sent by hand
-   * @param scripts how many scripts a lease was for a server, with its release
+   * @param nanos the acquisition times with Paddock
+   * @param boundNanos the acquisition times with the minimal script
+   * @param handNanos the acquisition times with Paddock's scripts sent directly
+   * @param scripts Paddock's script calls per lock on each server, including the release
    */
   record Paired(List<Long> nanos, List<Long> boundNanos, List<Long> handNanos, double scripts)
       implements Report {}
 
-  /**
-   * The order was not carried out.
-   *
-   * @param reason why
-   */
   record Failed(String reason) implements Report {}
 }

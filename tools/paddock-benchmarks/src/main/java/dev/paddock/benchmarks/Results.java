@@ -63,7 +63,7 @@ record Results(
         run, updates == null ? List.of() : List.of(Json.read(updates.toString(), Update[].class)));
   }
 
-  /** The benchmarks that have results. */
+  /** Returns the names of the benchmarks that have results. */
   List<String> figures() {
     return run.lines().stream().map(Line::figure).distinct().toList();
   }
@@ -97,7 +97,7 @@ record Results(
         sources);
   }
 
-  /** The run that measured a benchmark. */
+  /** Returns the run that measured a benchmark. */
   private Update source(String figure) {
     Update first = Update.of(run, figures());
     for (Update update : updates) {

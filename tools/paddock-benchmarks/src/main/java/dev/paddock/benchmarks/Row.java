@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param target null if the result is only reported
  */
 record Row(Figure figure, String id, String label, String unit, @Nullable Target target) {
-  /** The result of paired samples of Paddock and a baseline. */
+  /** Summarizes paired samples of Paddock and a baseline. */
   Line of(Pairs pairs) {
     return line(
         pairs.ours(),
@@ -27,7 +27,7 @@ record Row(Figure figure, String id, String label, String unit, @Nullable Target
         pairs.interval());
   }
 
-  /** The result of samples without a baseline. */
+  /** Summarizes samples that have no baseline. */
   Line of(double... values) {
     return values.length == 1
         ? line(values[0], null, null, null, null, null)
@@ -40,7 +40,7 @@ record Row(Figure figure, String id, String label, String unit, @Nullable Target
             Interval.ofMedian(values));
   }
 
-  /** Two counts without a ratio, because either may be zero. */
+  /** Reports two counts without a ratio, because either may be zero. */
   Line ofCounts(double paddock, double baseline) {
     return line(paddock, baseline, null, null, null, null);
   }

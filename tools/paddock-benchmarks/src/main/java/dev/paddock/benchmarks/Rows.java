@@ -183,7 +183,7 @@ final class Rows {
     }
   }
 
-  /** The rows of what one kind of call uses. */
+  /** The rows for the CPU time and allocation of one kind of call. */
   record Cost(Row cpu, Row allocation) {
     private static Cost of(String call) {
       return new Cost(
@@ -192,10 +192,10 @@ final class Rows {
     }
   }
 
-  /** The rows of one mix. */
+  /** The rows for one {@link Mix}. */
   record Traffic(Row rate, Row loads) {}
 
-  /** The rows of one rate of clears. */
+  /** The rows for one {@link SpringClears.Rate}. */
   record Clears(Row loads, Row staleReads, Row mean, Row p99) {}
 
   private Rows() {}
@@ -349,7 +349,7 @@ final class Rows {
     return all;
   }
 
-  /** These rows measure only a baseline, although their JSON field is {@code paddock}. */
+  /** Returns whether the line's {@code paddock} field actually holds a baseline's result. */
   static boolean isBaselineOnly(Line line) {
     return Stream.of(FILLS_RECIPE, HERD_RECIPE_COMMANDS, HERD_RECIPE_P50)
         .anyMatch(row -> row.matches(line));

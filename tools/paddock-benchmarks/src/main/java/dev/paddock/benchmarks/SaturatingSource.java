@@ -26,7 +26,7 @@ final class SaturatingSource implements Reader.Source {
   private final long workNanos;
   private final long timeoutNanos;
 
-  /** The work is how long a query takes if it runs alone. */
+  /** Creates a database in which a query takes {@code work} if it runs alone. */
   SaturatingSource(Duration work, Duration timeout) {
     workNanos = work.toNanos();
     timeoutNanos = timeout.toNanos();
@@ -47,7 +47,7 @@ final class SaturatingSource implements Reader.Source {
     return Worker.value();
   }
 
-  /** During a stall, queries only get older. Only one thread may call this. */
+  /** Advances time. During a stall, queries age without progress. Only one thread may call this. */
   void advance(long nanos, boolean stalled) {
     List<Query> queries = List.copyOf(running);
     for (Query query : queries) {

@@ -7,36 +7,25 @@ package dev.paddock.benchmarks;
 import java.util.List;
 
 /**
- * How much is measured.
+ * The sizes and durations of a run. A pair is one sample of Paddock and one of its baseline.
  *
- * @param quick whether this is a quick run
- * @param hitPairs pairs of slices for each number of threads
- * @param sliceMillis how long a slice is
- * @param warmMillis how long each way runs before
- * @param countedCalls calls over which commands are counted
- * @param fillPairs pairs of cold fills, each of so many keys
- * @param fillKeys keys of one of these
- * @param stormPairs pairs of fills by many threads
- * @param stormKeys keys of one of these
- * @param processes JVMs of a herd
- * @param callers callers in each
- * @param loadMillis how long the load of a herd takes
- * @param warmHerds pairs of short herds before those that are measured
- * @param herds pairs of herds
- * @param countedHerds pairs of herds whose commands are counted
- * @param leasePairs pairs of slices in which many threads want one lease
- * @param leaseMillis how long such a slice is
- * @param majorityPairs pairs of a lease by a majority of servers and of bare votes
- * @param libraryRounds rounds of what is measured of all libraries in turns
- * @param outageMillis how long a server fails
- * @param restKeys keys that are read once
- * @param flights flights that are open at once
- * @param operationRounds rounds of the single operations
- * @param operationMillis how long one iteration of these is
- * @param warmCalls calls in one round of warm-up; the same in a quick run, because the JIT needs
- *     them
+ * @param hitPairs the pairs of hit samples for each thread count
+ * @param sliceMillis the duration of a hit sample
+ * @param warmMillis the duration of one contender's warm-up round
+ * @param countedCalls the number of calls over which commands are counted
+ * @param fillPairs the pairs of single-threaded fill samples, each of {@code fillKeys} keys
+ * @param stormPairs the pairs of multi-threaded fill samples, each of {@code coldKeys} keys
+ * @param processes the JVMs in a herd, each with {@code callers} threads
+ * @param warmHerds the pairs of short herds that run as a warm-up
+ * @param herds the pairs of herds that are timed
+ * @param countedHerds the pairs of herds whose commands are counted
+ * @param leasePairs the pairs of samples of a contended lock
+ * @param restKeys the number of keys to read before measuring the retained heap
+ * @param flights the number of concurrent loads whose heap use is measured
+ * @param operationMillis the duration of a JMH iteration, which also sizes the outbox samples
+ * @param warmCalls the calls in a warm-up round; the JIT needs as many in a quick run
  * @param newFleets how many newly started fleets have their first herds measured
- * @param trafficTtls for how many TTLs the Zipf traffic is measured
+ * @param trafficTtls the duration of the Zipf traffic, in TTLs
  * @param samples multiplies the samples of hits, fills, herds, uncontended locks and outbox writes
  * @param jvmOptions additional options for the worker JVMs
  */

@@ -9,9 +9,9 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 
-/** A cold fill by hand: a look, a script that claims and a script that stores, in sequence. */
+/** A baseline for cold fills that sends GET, a claim script and a store script in sequence. */
 abstract class ScriptsReader implements Reader {
-  /** The length of Paddock's header. */
+  /** The length of the header that Paddock stores before each value. */
   private static final int HEADER = 99;
 
   private final RedisClient client;
@@ -20,13 +20,6 @@ abstract class ScriptsReader implements Reader {
   final String claim;
   final String finish;
 
-  /**
-   * Connects and loads the scripts.
-   *
-   * @param uri the server
-   * @param claiming the script that claims
-   * @param finishing the script that stores
-   */
   ScriptsReader(String uri, byte[] claiming, byte[] finishing) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
@@ -35,7 +28,7 @@ abstract class ScriptsReader implements Reader {
     finish = redis.scriptLoad(finishing);
   }
 
-  /** Makes a stored value as long as Paddock's. */
+  /** Prepends an empty header, so that the stored value is as long as Paddock's. */
   static byte[] behindHeader(byte[] loaded) {
     byte[] stored = new byte[HEADER + loaded.length];
     System.arraycopy(loaded, 0, stored, HEADER, loaded.length);

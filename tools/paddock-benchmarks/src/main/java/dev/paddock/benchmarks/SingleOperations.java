@@ -22,23 +22,18 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Operations measured alone, by JMH, each round in fresh JVMs of its own. */
+/** Runs the JMH microbenchmarks, each round in new JVMs. */
 final class SingleOperations {
   private static final int ITERATIONS = 4;
   private static final String ALLOCATION = "gc.alloc.rate.norm";
 
   private SingleOperations() {}
 
-  /**
-   * One operation.
-   *
-   * @param micros how long it took
-   * @param bytes how much all threads of the JVM allocated meanwhile
-   */
+  /** The time per operation, and the bytes that all threads allocated per operation. */
   private record Cost(double micros, double bytes) {}
 
   static List<Line> measure(Bench bench) {
-    // Other benchmarks of the machine are not this one's business; the pairs even them out.
+    // Run even if another JMH process is active. Paired samples cancel out its noise.
     System.setProperty("jmh.ignoreLock", "true");
     Pairs joinMicros = new Pairs();
     Pairs joinBytes = new Pairs();

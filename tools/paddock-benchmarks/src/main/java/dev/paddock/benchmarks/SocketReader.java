@@ -14,8 +14,8 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Protocol.Command;
 
 /**
- * Sends GET and waits for the reply, over a blocking socket that the thread has for itself: no
- * pool, no queue, no other thread. No client of Redis in Java can be faster by much.
+ * Sends GET over one blocking socket per thread, with no pool, queue or thread handoff. No Java
+ * client for Redis can be much faster.
  */
 final class SocketReader implements StoringReader {
   private final HostAndPort server;

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One Spring application with and without Paddock, called through its annotation. */
+/** Measures hits and a thundering herd through {@code @Cacheable}, with and without Paddock. */
 final class SpringAdoption {
   private static final List<Way> SIDES = List.of(Way.ADOPTED, Way.ANNOTATED);
 
@@ -33,7 +33,7 @@ final class SpringAdoption {
     return lines;
   }
 
-  /** Spring's call path takes longer to compile than a plain GET. */
+  /** Warms up for twice the usual time, because the JIT needs longer for Spring's call path. */
   static void warm(Bench bench, WorkerProcess worker, Way way) throws InterruptedException {
     Throughput.warm(worker, way, Way.ANNOTATED, 2 * bench.scale().warmMillis());
   }

@@ -22,7 +22,7 @@ final class SpringClears {
   private static final int WARM_ROUNDS = 5;
   private static final long SEED = 1;
 
-  /** How often the cache is cleared. The labels are those of a load time of 200 ms. */
+  /** How often the cache is cleared. The labels assume a load time of 200 ms. */
   enum Rate {
     HIGH("every 100 ms", 0.5),
     LOW("every second", 5);

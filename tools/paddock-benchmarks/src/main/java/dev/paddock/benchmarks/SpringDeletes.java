@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 final class SpringDeletes {
   private static final long SEED = 1;
 
-  /** What happens to a cached row. */
+  /** The sequence of writes to a cached row. */
   enum Change {
     TWO_SAVES("two saves", 2, 2),
     MANY_SAVES("3 to 8 saves", 3, 8),
@@ -54,7 +54,7 @@ final class SpringDeletes {
     String uri = bench.server().uri();
     try (AnnotatedReader ours = new AnnotatedReader(uri, true);
         AnnotatedReader plain = new AnnotatedReader(uri, false)) {
-      // Connects, so that the traffic does not queue behind that.
+      // Connect first, so that the measured calls do not wait for a connection.
       List.of(ours, plain).forEach(each -> new VersionedRow("first").read(each, run.loadNanos));
       List<Line> lines = new ArrayList<>();
       for (Change change : Change.values()) {

@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What the calls of one Spring application cost with and without Paddock. The benchmarks {@code
+ * Measures the cost of Spring's cache operations with and without Paddock. The benchmarks {@code
  * spring-miss} and {@code spring-cost} share these samples.
  */
 final class SpringMisses {
@@ -58,7 +58,7 @@ final class SpringMisses {
     }
   }
 
-  /** Each round has one sample of every side. */
+  /** The samples of all rounds. Each round has one sample per contender. */
   private record Rounds(List<Map<Way, Sample>> all) {
     Pairs against(Way baseline, ToDoubleFunction<Sample> value) {
       return of(Way.ADOPTED, baseline, value);
@@ -94,14 +94,14 @@ final class SpringMisses {
     this.worker = worker;
   }
 
-  /** Returns the lines of both benchmarks. */
+  /** Returns the results of {@code spring-miss} and {@code spring-cost}. */
   static List<Line> measure(Bench bench) throws IOException, InterruptedException {
     try (WorkerProcess worker = bench.startWorker()) {
       return new SpringMisses(bench, worker).lines();
     }
   }
 
-  /** Returns the lines of {@code spring-observe}. */
+  /** Returns the results of {@code spring-observe}. */
   static List<Line> measureUnprotected(Bench bench) throws IOException, InterruptedException {
     try (WorkerProcess worker = bench.startWorker()) {
       return new SpringMisses(bench, worker).unprotectedLines();
@@ -188,7 +188,7 @@ final class SpringMisses {
   }
 
   private Sample sample(Workload workload, Way way) throws InterruptedException {
-    // A clear scans all keys, so no side may find what another left.
+    // A clear scans all keys, so keys left by an earlier sample would slow it down.
     redis.command("FLUSHALL");
     Report.Used before = ask(new Order.Usage(), Report.Used.class);
     Calls calls = workload.run(way);
@@ -222,7 +222,7 @@ final class SpringMisses {
     return new Calls(slice.reads(), slice.nanos());
   }
 
-  /** Spring evicts in the background, so the time lasts until the keys are gone. */
+  /** Times evictions until the keys are gone, because Spring evicts in the background. */
   private Calls evictions(Way way) throws InterruptedException {
     String prefix = "evicted-" + round++ + "-";
     int keys = scale.stormKeys();
@@ -234,7 +234,7 @@ final class SpringMisses {
     return new Calls(keys, nanos + System.nanoTime() - returned);
   }
 
-  /** The time lasts until Redis has the values. */
+  /** Times puts until Redis has all the values. */
   private Calls puts(Way way) throws InterruptedException {
     int keys = scale.stormKeys();
     Order writes = new Order.Writes(way, true, "put-" + round++ + "-", keys, THREADS);
@@ -257,12 +257,12 @@ final class SpringMisses {
     return worker.await(report, Bench.LIMIT);
   }
 
-  /** Spring writes in the background. That work must be done, and not slow the next sample. */
+  /** Waits for Spring's background writes, so that they do not slow the next sample. */
   private void awaitKeys(long expected) throws InterruptedException {
     await(expected + " keys", () -> Long.valueOf(expected).equals(redis.command("DBSIZE")));
   }
 
-  /** Lease records and receipts are keys too. The first test is cheap, and waits for most fills. */
+  /** Waits for all values. Polls the cheap DBSIZE first, which also counts leases and receipts. */
   private void awaitFills(long expected) throws InterruptedException {
     await(
         expected + " keys", () -> redis.command("DBSIZE") instanceof Long keys && keys >= expected);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.springframework.data.redis.serializer.RedisSerializer;
 
-/** Each {@link Mix} on one Spring application, with and without Paddock. */
+/** Runs each {@link Mix} on one Spring application, with and without Paddock. */
 final class SpringMix {
   private static final int KEYS_PER_COMMAND = 500;
 
@@ -29,7 +29,7 @@ final class SpringMix {
   static List<Line> measure(Bench bench) throws IOException, InterruptedException {
     try (WorkerProcess worker = bench.startWorker()) {
       SpringMix run = new SpringMix(bench, worker);
-      // Only one call in twenty takes the longer path of a miss, which the JIT must see too.
+      // The warm-up is long because only one call in twenty exercises the code for a miss.
       run.compare(Mix.CPU_BOUND, 3 * bench.scale().fillPairs());
       List<Line> lines = new ArrayList<>();
       for (Mix mix : Mix.values()) {

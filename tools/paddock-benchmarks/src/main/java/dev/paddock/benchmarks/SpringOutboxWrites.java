@@ -71,7 +71,7 @@ final class SpringOutboxWrites {
 
   static Line measure(Bench bench, DataSource pool) {
     Scale scale = bench.scale();
-    // Several polls long, so that the relay marks most rows within their own sample.
+    // A sample spans several relay polls, so that it includes marking most of its rows.
     long millis = scale.operationMillis() * 4;
     Pairs pairs = new Pairs();
     try (var adopted = start(bench, pool, true);
@@ -97,7 +97,7 @@ final class SpringOutboxWrites {
     context.registerBean(
         LettuceConnectionFactory.class,
         () -> new LettuceConnectionFactory(address.getHost(), address.getPort()));
-    // The context would close the pool itself.
+    // Wrap the shared pool, so that closing the context does not close it.
     context.registerBean(DataSource.class, () -> new DelegatingDataSource(pool));
     context.register(Application.class, Items.class);
     if (withPaddock) {
@@ -122,7 +122,7 @@ final class SpringOutboxWrites {
     return (System.nanoTime() - start) / 1e3 / writes;
   }
 
-  /** Keeps the marking of the last rows out of the baseline, and proves that there are rows. */
+  /** Waits until outbox rows exist and are all delivered, so the relay cannot slow the baseline. */
   private static void awaitRelay(JdbcTemplate sql) {
     String marked =
         "SELECT COALESCE(MIN(state) > 1, FALSE) FROM paddock_outbox WHERE outbox_name LIKE ?";

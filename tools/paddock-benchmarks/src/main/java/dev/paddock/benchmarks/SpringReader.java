@@ -16,21 +16,14 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair;
 
 /**
- * Reads by the cache of Spring Data Redis on Lettuce: {@code Cache.get(key, Callable)}, which is
- * what {@code @Cacheable(sync = true)} calls. All options but the time to live and the serializer,
- * which leaves bytes as they are, have their defaults.
+ * Reads through Spring Data Redis on Lettuce, using {@code Cache.get(key, Callable)} as
+ * {@code @Cacheable(sync = true)} does. Only the TTL and a raw-bytes serializer are configured.
  */
 final class SpringReader implements StoringReader, InvalidatingReader {
   private final LettuceConnectionFactory connections;
   private final Cache cache;
 
-  /**
-   * Connects.
-   *
-   * @param uri where Redis is
-   * @param locking whether the writer is the locking one, made by {@code lockingRedisCacheWriter};
-   *     else it is the one that is used if none is named
-   */
+  /** Connects with {@code lockingRedisCacheWriter}, or else with Spring's default writer. */
   SpringReader(String uri, boolean locking) {
     RedisURI address = RedisURI.create(uri);
     connections =
@@ -63,13 +56,13 @@ final class SpringReader implements StoringReader, InvalidatingReader {
 
   @Override
   public void store(String key, byte[] value) {
-    // Unlike put, which returns before Redis has the value.
+    // Unlike put, this returns only when Redis has the value.
     cache.putIfAbsent(key, value);
   }
 
   @Override
   public void invalidate(String key) {
-    // Unlike evict, which may return before Redis has deleted it.
+    // Unlike evict, this returns only when Redis has deleted the key.
     cache.evictIfPresent(key);
   }
 

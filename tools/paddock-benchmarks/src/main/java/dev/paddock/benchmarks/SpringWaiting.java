@@ -26,7 +26,7 @@ final class SpringWaiting {
   private static final int OUTAGE_CALLERS = 50;
   private static final int OUTAGE_KEYS = 5;
 
-  /** In slices. A sample has to span many expiries and loads. */
+  /** How many times longer a sample is than a hit sample. It must span many expiries and loads. */
   private static final int SAMPLE_LENGTH = 25;
 
   private static final Duration PATIENT = Duration.ofMinutes(1);
@@ -79,7 +79,7 @@ final class SpringWaiting {
         Rows.OPEN_IN_VIEW_ERRORS.ofCounts((double) ourErrors, (double) plainErrors));
   }
 
-  /** Each sample has a new key, so it includes the time until Paddock stops coordinating it. */
+  /** Measures uncacheable results. Each sample uses a new key, which Paddock must learn about. */
   private Line neverCached(WebShop ours, WebShop plain) throws InterruptedException {
     Pairs rates = new Pairs();
     for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
@@ -107,7 +107,7 @@ final class SpringWaiting {
 
   private record Outage(int loads, double laterMillis) {}
 
-  /** The first herd meets the timeouts, and the second whatever follows from them. */
+  /** Freezes Redis and runs two herds. The first runs into the timeouts; the second is timed. */
   private Outage outage(boolean withPaddock) throws InterruptedException {
     try (RedisServerProcess server = RedisServerProcess.start();
         WebShop shop = new WebShop(server.port(), withPaddock, IMPATIENT)) {
@@ -131,7 +131,7 @@ final class SpringWaiting {
     }
   }
 
-  /** Starts all threads together. Each repeats its request for so long, and makes at least one. */
+  /** Starts all threads together. Each repeats the request for {@code millis}, at least once. */
   private static Sample traffic(int threads, long millis, Request request)
       throws InterruptedException {
     LongAdder served = new LongAdder();

@@ -11,17 +11,14 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * GET, claim, load, finish, one after the other: what a cold fill in three commands can't be faster
- * than. Requests are padded to the length of Paddock's. Nobody else is thought of: no flight, no
- * waiting, no message.
+ * The lower bound for a cold fill with three commands: GET, claim and store. Requests are padded to
+ * the length of Paddock's. It does not support concurrent callers of a key.
  */
 final class StepsReader extends ScriptsReader {
-  /**
-   * What Paddock's GET_OR_ACQUIRE has beyond the claim: numbers of fixed width, an epoch, modes.
-   */
+  /** Stands in for the extra arguments of Paddock's GET_OR_ACQUIRE: times, an epoch and modes. */
   private static final byte[] CLAIM_PADDING = new byte[70];
 
-  /** What Paddock's FILL has beyond the finish: owner, epoch, seq. */
+  /** Stands in for the extra arguments of Paddock's FILL: owner, epoch and sequence number. */
   private static final byte[] FINISH_PADDING = new byte[60];
 
   StepsReader(String uri) {

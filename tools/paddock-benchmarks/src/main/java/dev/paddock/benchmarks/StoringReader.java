@@ -4,14 +4,8 @@
  */
 package dev.paddock.benchmarks;
 
-/** A way to read that can also be given what it is to find. */
+/** A reader whose cache can be populated in advance, to measure hits. */
 interface StoringReader extends Reader {
-  /**
-   * Stores a value that lives as long as a run.
-   *
-   * @param key the key
-   * @param value the value
-   * @throws Exception if that failed
-   */
+  /** Stores a value that does not expire during the benchmark. */
   void store(String key, byte[] value) throws Exception;
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Draws lines as text. */
+/** Formats results as a text table. */
 final class Table {
   static final String NO_DIFFERENCE = "no measurable difference";
   static final String UNRESOLVED = "unresolved";
@@ -19,7 +19,7 @@ final class Table {
 
   private Table() {}
 
-  /** Leads with the key results, if the run has any. Each line appears once. */
+  /** Formats the headline results first, and then all others grouped by benchmark. */
   static String draw(List<Line> lines) {
     List<String> text = new ArrayList<>();
     text.add(
@@ -101,7 +101,7 @@ final class Table {
     return value == null ? "-" : number(value) + (unit.isEmpty() ? "" : " " + unit);
   }
 
-  /** Three digits of it at least; more where they are whole. */
+  /** Formats an integer exactly, and other numbers with up to two decimals, fewer if large. */
   static String number(double value) {
     double size = Math.abs(value);
     if (value == Math.rint(value) && size < 1000) {

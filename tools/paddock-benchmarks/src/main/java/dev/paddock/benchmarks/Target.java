@@ -6,27 +6,18 @@ package dev.paddock.benchmarks;
 
 import java.math.BigDecimal;
 
-/**
- * What is hoped for.
- *
- * @param of what is compared
- * @param sense from which side
- * @param limit the limit, which is within
- */
+/** An inclusive limit that a result should meet. */
 record Target(Of of, Sense sense, double limit) {
-  /** What is compared with the limit. */
+  /** The quantity that is compared with the limit. */
   enum Of {
     /** Paddock's own value. */
     VALUE,
-    /** Paddock's value as a part of the bound. */
+    /** Paddock's value divided by the baseline's. */
     RATIO
   }
 
-  /** On which side of the limit it is well. */
   enum Sense {
-    /** At or below it. */
     AT_MOST,
-    /** At or above it. */
     AT_LEAST
   }
 
@@ -51,7 +42,7 @@ record Target(Of of, Sense sense, double limit) {
     return (of == Of.RATIO ? "ratio " : "") + (sense == Sense.AT_MOST ? "<= " : ">= ") + number();
   }
 
-  /** The short form for pages, such as ≤1.2× for a ratio. */
+  /** Returns the short form for the documentation, such as ≤1.2× for a ratio. */
   String symbol() {
     return (sense == Sense.AT_MOST ? "≤" : "≥") + number() + (of == Of.RATIO ? "×" : "");
   }

@@ -9,7 +9,7 @@ import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The CPU time and allocation of this JVM's Java threads, so without the JIT and the collector. */
+/** Sums the CPU time and allocation of this JVM's Java threads, which excludes the JIT and GC. */
 final class ThreadUsage {
   /** Keeps the last reading of threads that have ended, so that the totals never fall. */
   private final Map<Long, Report.Used> byThread = new HashMap<>();

@@ -7,7 +7,7 @@ package dev.paddock.benchmarks;
 import java.io.IOException;
 import java.util.List;
 
-/** Reads of stored values per second. */
+/** Measures cache hits per second. */
 final class Throughput {
   private static final int WARM_ROUNDS = 3;
   private static final int WARM_THREADS = 4;
@@ -32,7 +32,7 @@ final class Throughput {
     }
   }
 
-  /** A thread alone can't share the cost of what is not the socket's, so its target is lower. */
+  /** Measures Jedis. One thread cannot amortize Paddock's overhead, so its target is lower. */
   static List<Line> jedis(Bench bench) throws IOException, InterruptedException {
     try (WorkerProcess worker = bench.startWorker()) {
       return List.of(
@@ -42,7 +42,7 @@ final class Throughput {
     }
   }
 
-  /** One thread alone makes too few calls for the JIT to finish before the first sample. */
+  /** Warms up with several threads, because one makes too few calls for the JIT to finish. */
   static void warm(WorkerProcess worker, Way way, Way baseline, long millis)
       throws InterruptedException {
     for (int i = 0; i < WARM_ROUNDS; i++) {

@@ -48,7 +48,7 @@ final class Timeline {
     }
   }
 
-  /** Stands for the work of a load. */
+  /** Sleeps to simulate the work of a load. */
   static void pause(long nanos) {
     try {
       NANOSECONDS.sleep(nanos);

@@ -4,10 +4,5 @@
  */
 package dev.paddock.benchmarks;
 
-/**
- * A figure that could not be measured.
- *
- * @param figure its name
- * @param reason why
- */
+/** A benchmark that failed or was skipped. */
 record Unmeasured(String figure, String reason) {}

@@ -22,7 +22,7 @@ final class VersionedRow {
     return version.incrementAndGet();
   }
 
-  /** Returns the version that the cache answers with. A load reads the row as it starts. */
+  /** Reads through the cache and returns the version. A load sees the version at its start. */
   int read(AnnotatedReader reader, long loadNanos) {
     byte[] value =
         reader.read(

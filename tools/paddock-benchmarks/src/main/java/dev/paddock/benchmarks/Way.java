@@ -4,54 +4,52 @@
  */
 package dev.paddock.benchmarks;
 
-/** How a value is read, or a lease taken. */
+/** An implementation that the benchmarks measure: Paddock, a baseline or another library. */
 enum Way {
-  /** By Paddock. */
+  /** Paddock on Lettuce. */
   PADDOCK,
   /** Calls the loader directly, to warm up the harness. */
   UNCACHED,
-  /** By GET over one Lettuce connection; it never loads. The bound of hits. */
+  /** A plain GET on one Lettuce connection, as the baseline for hits. */
   PLAIN,
-  /** By a claim script and a publishing finish script, without any failure handling. */
+  /** A claim script and a script that stores and publishes, without failure handling. */
   BARE,
-  /** By GET, claim and finish one after the other, with requests as long as Paddock's. */
+  /** GET, claim and store in sequence, padded to the length of Paddock's requests. */
   STEPS,
-  /** By GET and Paddock's own scripts, sent by hand one after the other. */
+  /** GET and Paddock's scripts, sent directly through Lettuce. */
   OWN_SCRIPTS,
-  /** By the usual recipe: SET NX PX, and polling. The bound of leases. */
+  /** The usual hand-written lock: SET NX PX with polling. */
   RECIPE,
-  /** By Paddock over Jedis. */
+  /** Paddock on Jedis. */
   JEDIS,
-  /**
-   * By GET over a Jedis connection for each thread; it never loads. The bound of hits over Jedis.
-   */
+  /** A plain GET on one Jedis connection per thread, as the baseline for hits through Jedis. */
   SOCKET,
-  /** By Paddock with a near cache. */
+  /** Paddock with a near cache. */
   PADDOCK_NEAR,
-  /** By Caffeine, in each process alone. */
+  /** A separate Caffeine cache in each process. */
   CAFFEINE,
-  /** By Spring's cache on Redis, as {@code @Cacheable(sync = true)} uses it. */
+  /** Spring's RedisCache, called as {@code @Cacheable(sync = true)} calls it. */
   SPRING,
-  /** The same, with the writer that locks the cache. */
+  /** Like {@link #SPRING}, with the writer that locks the whole cache. */
   SPRING_LOCKING,
-  /** Through {@code @Cacheable} on a RedisCacheManager. */
+  /** {@code @Cacheable} on a RedisCacheManager, without Paddock. */
   ANNOTATED,
-  /** The same, with the manager adopted by Paddock. */
+  /** {@code @Cacheable} on a RedisCacheManager that Paddock has adopted. */
   ADOPTED,
-  /** The same, with early refresh set on the cache. */
+  /** Like {@link #ADOPTED}, with early refresh. */
   ADOPTED_REFRESHING,
-  /** The same, with {@code protection=observe}. */
+  /** Like {@link #ADOPTED}, with {@code protection=observe}. */
   OBSERVED,
-  /** The same, with {@code protection=off}. */
+  /** Like {@link #ADOPTED}, with {@code protection=off}. */
   SWITCHED_OFF,
-  /** Through {@code @Cacheable} on the {@link MinimalWriter}, without Paddock. */
+  /** {@code @Cacheable} on the {@link MinimalWriter}, without Paddock. */
   MINIMAL_WRITER,
-  /** By a bucket and a lock of Redisson's. */
+  /** Redisson's RBucket, filled under an RLock. */
   REDISSON,
-  /** By Redisson's map with local copies; it never loads. */
+  /** Redisson's RLocalCachedMap, for hits only. */
   REDISSON_NEAR,
-  /** By JetCache, on Redis. */
+  /** JetCache on Redis. */
   JETCACHE,
-  /** By JetCache, on Redis with Caffeine in front. */
+  /** JetCache on Redis, with Caffeine in front. */
   JETCACHE_TWO_LEVELS
 }

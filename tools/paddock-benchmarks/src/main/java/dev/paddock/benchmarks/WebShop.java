@@ -47,7 +47,7 @@ final class WebShop implements AutoCloseable {
   private final Map<Integer, Integer> postLoads = new ConcurrentHashMap<>();
   private final Service service;
 
-  /** Keeps two shops on one Redis apart. */
+  /** A unique key prefix, so that two instances can share a Redis. */
   private final String prefix = UUID.randomUUID() + "-";
 
   static class Service {

@@ -36,7 +36,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Carries orders out, one after the other, on connections that stay open. */
+/** Executes the coordinator's requests one at a time, and keeps its connections between them. */
 final class Worker implements AutoCloseable {
   static final int VALUE_BYTES = 200;
 
@@ -55,7 +55,7 @@ final class Worker implements AutoCloseable {
 
   private @Nullable Quorum quorum;
 
-  /** Its threads stay, so that {@link CpuClock} misses none. */
+  /** The caller threads. They are kept alive because {@link CpuClock} only counts live threads. */
   private final ExecutorService threads =
       Executors.newCachedThreadPool(
           task -> {
@@ -69,7 +69,7 @@ final class Worker implements AutoCloseable {
     if (threads instanceof java.util.concurrent.ThreadPoolExecutor pool) {
       pool.setKeepAliveTime(1, TimeUnit.HOURS);
     }
-    // All connections of a herd are open before the first one.
+    // Connect now, so that the first herd does not include the time to connect.
     reader(Way.PADDOCK);
     reader(Way.BARE);
   }
@@ -166,7 +166,7 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  /** Runs tasks at the same time, and passes on what the first that fails throws. */
+  /** Runs the tasks concurrently, and rethrows the first failure in list order. */
   private void together(List<Callable<Void>> tasks) throws Exception {
     List<Future<Void>> ends = new ArrayList<>();
     for (Callable<Void> task : tasks) {
@@ -180,8 +180,6 @@ final class Worker implements AutoCloseable {
       }
     }
   }
-
-  // ---------------------------------------------------------------- slices
 
   private Report slice(Order.Slice order) throws Exception {
     if (!(reader(order.way()) instanceof StoringReader reader)) {
@@ -232,8 +230,6 @@ final class Worker implements AutoCloseable {
     }
     return new Report.Sliced(Arrays.stream(reads).sum(), lastNanos - startNanos[0]);
   }
-
-  // ---------------------------------------------------------------- fills
 
   private interface ColdRead {
     void read(String key, Reader.Source source) throws Exception;
@@ -316,8 +312,6 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  // ---------------------------------------------------------------- herds
-
   private Report herd(Order.Herd order) throws Exception {
     long cpuBefore = CpuClock.nanos();
     Reader reader = reader(order.way());
@@ -355,8 +349,6 @@ final class Worker implements AutoCloseable {
     return new Report.Herded(List.copyOf(loadEnds), Arrays.stream(answers).boxed().toList(), cpu);
   }
 
-  // ---------------------------------------------------------------- late fills
-
   private Report late(Order.Late order) throws Exception {
     if (!(reader(order.way()) instanceof InvalidatingReader reader)) {
       throw new IllegalArgumentException("invalidation is not supported by " + order.way());
@@ -370,7 +362,7 @@ final class Worker implements AutoCloseable {
     return new Report.Outdated(outdated);
   }
 
-  /** Deletes a key in the middle of its load, and looks what is there once all have ended. */
+  /** Invalidates a key during its load, and returns whether the old value was cached anyway. */
   private boolean findsOldValue(InvalidatingReader reader, String key) throws Exception {
     byte[] old = value();
     old[0] = 'o';
@@ -383,7 +375,7 @@ final class Worker implements AutoCloseable {
                     key,
                     () -> {
                       loading.countDown();
-                      // There are ways to delete that wait for the load.
+                      // Limit the wait, because some libraries block an invalidation during a load.
                       awaitAtMost(deleted, LATE_MILLIS);
                       return old;
                     }));
@@ -391,7 +383,7 @@ final class Worker implements AutoCloseable {
     reader.invalidate(key);
     deleted.countDown();
     first.get();
-    // There are ways to store that do not wait for the reply.
+    // Some libraries store the value in the background.
     TimeUnit.MILLISECONDS.sleep(LATE_MILLIS);
     byte[] found = reader.read(key, Worker::value);
     return found != null && found[0] == old[0];
@@ -404,8 +396,6 @@ final class Worker implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
   }
-
-  // ---------------------------------------------------------------- leases
 
   private Report alone(Order.Alone order) throws Exception {
     Locker locker = locker(order.way());
@@ -461,14 +451,12 @@ final class Worker implements AutoCloseable {
     return opened.measure(order.commit(), order.pairs());
   }
 
-  // ---------------------------------------------------------------- memory
-
   private Report rest(Order.Rest order) throws InterruptedException {
     try (Paddock paddock = PaddockReader.connect(LettuceRedis.connect(uri))) {
       Cache<String, byte[]> cache =
           paddock
               .<String, byte[]>cache("memory", Codecs.bytes())
-              // So that Redis does not have to hold them all.
+              // A short TTL keeps Redis from having to hold all the keys.
               .timeToLive(Duration.ofSeconds(1))
               .maxLoadTime(Duration.ofMinutes(5))
               .maxWait(Duration.ofMinutes(5))
@@ -484,7 +472,7 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  /** What is in use while so many flights are open. */
+  /** Returns the heap in use while the given number of loads are in flight. */
   private static long usedDuring(Cache<String, byte[]> cache, int flights)
       throws InterruptedException {
     CompletableFuture<byte[]> gate = new CompletableFuture<>();
@@ -538,7 +526,7 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  /** What is in use when the collector finds nothing more to free, look by look. */
+  /** Runs the garbage collector until the heap stops shrinking, and returns the bytes in use. */
   private static long usedAtRest() throws InterruptedException {
     long least = Long.MAX_VALUE;
     int settled = 0;

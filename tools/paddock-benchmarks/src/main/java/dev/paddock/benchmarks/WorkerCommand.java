@@ -17,15 +17,15 @@ import java.util.concurrent.LinkedBlockingQueue;
 import picocli.CommandLine.Command;
 
 /**
- * One process of a fleet: takes orders from standard input and reports on standard output, a line
- * of JSON each. Ends when its input does, so none is left behind by a coordinator that died.
+ * The entry point of a worker JVM. It reads requests from standard input and writes replies to
+ * standard output. It exits when its input ends, so it never outlives the coordinator.
  */
 @Command(name = "worker", hidden = true)
 final class WorkerCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintStream output = System.out;
-    // Whatever else prints must not get between the reports.
+    // Reserve standard output for the replies.
     System.setOut(System.err);
     BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     String first = lines.readLine();
@@ -47,7 +47,7 @@ final class WorkerCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** Beside the work, so that the end of the orders is noticed during a long one too. */
+  /** Reads on its own thread, to notice the end of the input even during a long request. */
   private static void readOrders(
       BufferedReader lines, BlockingQueue<Order> orders, List<Long> redisPids) {
     try {
@@ -59,12 +59,12 @@ final class WorkerCommand implements Callable<Integer> {
         }
       }
     } catch (IOException e) {
-      // As good as an end.
+      // Treat a read error as the end of the input.
     }
     outlive(redisPids);
   }
 
-  /** The coordinator is gone without a farewell: its servers go too, and this process at once. */
+  /** Stops the Redis servers and halts this JVM, after the coordinator has died. */
   private static void outlive(List<Long> redisPids) {
     for (long pid : redisPids) {
       ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);

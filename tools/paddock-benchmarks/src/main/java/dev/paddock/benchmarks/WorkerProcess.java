@@ -12,7 +12,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A worker as the coordinator sees it. */
+/** The coordinator's handle on a worker JVM. */
 final class WorkerProcess implements AutoCloseable {
   private final BlockingQueue<Report> reports = new LinkedBlockingQueue<>();
   private final ChildJvm process;
@@ -41,7 +41,7 @@ final class WorkerProcess implements AutoCloseable {
             });
   }
 
-  /** Starts a worker: the same program in another process. It is not ready yet. */
+  /** Starts a worker JVM without waiting for it to be ready. */
   static WorkerProcess start(Order.Hello hello, List<String> jvmOptions) throws IOException {
     WorkerProcess worker = new WorkerProcess(jvmOptions);
     worker.send(hello);
@@ -56,7 +56,7 @@ final class WorkerProcess implements AutoCloseable {
     }
   }
 
-  /** Waits for the report that answers the last order. */
+  /** Waits for the reply to the last request. */
   <T extends Report> T await(Class<T> type, Duration limit) throws InterruptedException {
     Report report = reports.poll(limit.toMillis(), TimeUnit.MILLISECONDS);
     if (report == null) {
@@ -72,7 +72,7 @@ final class WorkerProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** Ends it without delay. */
+  /** Kills the worker immediately. */
   void destroy() {
     process.destroy();
   }

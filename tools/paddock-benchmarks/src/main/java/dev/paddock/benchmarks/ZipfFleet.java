@@ -27,7 +27,7 @@ final class ZipfFleet implements AutoCloseable {
   private static final int HOT_KEYS = 10;
 
   /**
-   * What happened since counting began.
+   * The totals since {@link #startCounting}.
    *
    * @param hotWaits calls on the hot keys that waited for a load without being a refresher
    * @param hotRefreshes calls on the hot keys that loaded while a value was cached
@@ -39,7 +39,7 @@ final class ZipfFleet implements AutoCloseable {
   /** When a load ended, by {@link System#nanoTime}, and whether the old value was still there. */
   private record Load(long endNanos, boolean beforeExpiry) {}
 
-  /** The data never changes. */
+  /** The value that every load returns. */
   private final byte[] value = Worker.value();
 
   private final long loadMillis;
@@ -62,7 +62,7 @@ final class ZipfFleet implements AutoCloseable {
       for (int i = 0; i < scale.processes(); i++) {
         AnnotatedReader instance = new AnnotatedReader(server.uri(), true, ttl, options);
         instances.add(instance);
-        // Connects now, so that the traffic does not queue behind that.
+        // Connect first, so that the measured calls do not wait for a connection.
         instance.read(
             "first-" + i,
             () -> {

@@ -3,23 +3,17 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * Benchmarks: each figure of Paddock beside its bound, measured in the same run.
+ * Benchmarks that compare Paddock with a baseline in the same run.
  *
  * <ul>
- *   <li>What is shown: {@code Figure} lists the figures; {@code Throughput}, {@code CommandCounts},
- *       {@code ColdFills}, {@code Herds}, {@code Memory} and {@code SingleOperations} measure them;
- *       {@code Line} is what comes of it, {@code Target} what is hoped for.
- *   <li>The coordinator: {@code BenchmarkCommand} (options), {@code Bench} (what figures are
- *       measured with), {@code Scale} (sizes), {@code Fleet} and {@code WorkerProcess} (the
- *       processes), {@code Pairs} (statistics), {@code Table} and {@code JsonReport}.
- *   <li>A worker: {@code WorkerCommand} (takes orders), {@code Worker} (carries them out), {@code
- *       CpuClock}.
- *   <li>Ways to read: {@code Way}, {@code Reader}; {@code PaddockReader}, and the bounds {@code
- *       PlainReader}, {@code BareReader}, {@code StepsReader} and {@code OwnScriptsReader}; {@code
- *       RecipeReader} is the usual recipe.
- *   <li>Other libraries, which {@code Libraries} compares with: {@code CaffeineReader}, {@code
- *       SpringReader}, {@code RedissonReader}, {@code RedissonNearReader} and {@code
- *       JetCacheReader}.
+ *   <li>{@code Figure} lists the benchmarks and the classes that run them. Each result is a {@code
+ *       Line}, which may have a {@code Target}.
+ *   <li>The coordinator: {@code BenchmarkCommand} (options), {@code Bench} (Redis and the worker
+ *       JVMs), {@code Scale} (sizes), {@code Pairs} (statistics), {@code Table} and {@code
+ *       JsonReport}.
+ *   <li>A worker: {@code WorkerCommand} reads requests, and {@code Worker} executes them.
+ *   <li>{@code Way} lists the implementations that are compared. Each has a {@code Reader}, and the
+ *       locks also have a {@code Locker}.
  *   <li>Publishing: {@code Rows} defines labels and targets; {@code Publication} updates the docs
  *       with {@code MarkdownTables} and {@code Chart}.
  *   <li>Between coordinator and worker: {@code Order} and {@code Report}, one line of JSON each.

@@ -35,18 +35,16 @@ import org.openjdk.jmh.annotations.TearDown;
 public class HitBenchmark {
   private static final String KEY = "jmh-hit";
 
-  /** By what: PADDOCK, or PLAIN for GET by Lettuce. */
+  /** The contender: PADDOCK, or PLAIN for a GET through Lettuce. */
   @Param({"PADDOCK", "PLAIN"})
   public String way = "";
 
-  /** Where Redis is. */
   @Param("redis://127.0.0.1:6379")
   public String uri = "";
 
   private @Nullable Runnable close;
   private @Nullable Read read;
 
-  /** Makes the benchmark. */
   public HitBenchmark() {}
 
   private interface Read {
@@ -77,17 +75,11 @@ public class HitBenchmark {
     }
   }
 
-  /**
-   * Reads.
-   *
-   * @return the value
-   */
   @Benchmark
   public byte @Nullable [] get() {
     return requireNonNull(read).read();
   }
 
-  /** Disconnects. */
   @TearDown
   public void close() {
     requireNonNull(close).run();

@@ -30,9 +30,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * Callers join a flight whose load is under way, and are answered when it ends: {@code ./paddock
- * benchmark --only join}. One flight, its commands among them, is shared by so many callers that it
- * counts for little.
+ * Measures the cost of joining an in-flight load: {@code ./paddock benchmark --only join}. So many
+ * callers share each load that its own cost, including its commands, is negligible.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -40,11 +39,10 @@ import org.openjdk.jmh.annotations.TearDown;
 public class JoinBenchmark {
   private static final int CALLERS = 1000;
 
-  /** By what: PADDOCK, or BARE for a map of futures. */
+  /** The contender: PADDOCK, or BARE for a map of futures. */
   @Param({"PADDOCK", "BARE"})
   public String way = "";
 
-  /** Where Redis is. */
   @Param("redis://127.0.0.1:6379")
   public String uri = "";
 
@@ -56,10 +54,8 @@ public class JoinBenchmark {
   private @Nullable CallOptions<String, byte[]> options;
   private long round;
 
-  /** Makes the benchmark. */
   public JoinBenchmark() {}
 
-  /** Connects. */
   @Setup
   public void open() {
     if (way.equals("PADDOCK")) {
@@ -71,17 +67,12 @@ public class JoinBenchmark {
       Cache<String, byte[]> made = connected.<String, byte[]>cache("jmh", Codecs.bytes()).build();
       paddock = connected;
       cache = made;
-      // Without the GET, which callers share before there is a flight.
+      // Skip the initial GET, so that callers join the load and not a shared read.
       options = made.options().expectMiss();
     }
   }
 
-  /**
-   * Lets callers join one flight.
-   *
-   * @return the answer of the last of them
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Makes all callers join one load, and returns the last caller's result. */
   @Benchmark
   @OperationsPerInvocation(CALLERS)
   public byte @Nullable [] join() throws InterruptedException {
@@ -127,7 +118,6 @@ public class JoinBenchmark {
     return last.join();
   }
 
-  /** Disconnects. */
   @TearDown
   public void close() {
     if (paddock != null) {
