@@ -19,8 +19,8 @@ import org.luaj.vm2.LuaValue;
 import org.luaj.vm2.Varargs;
 
 /**
- * Numbers to text and back as C's {@code printf} and {@code strtod} do it, which is what the
- * server's Lua 5.1 uses; LuaJ differs from them in every respect that matters here.
+ * Formats and parses numbers as C's {@code printf} and {@code strtod} do. Redis's Lua 5.1 uses
+ * those functions, and LuaJ's own conversions give different results.
  */
 final class CNumbers {
   private static final Pattern DECIMAL =
@@ -34,12 +34,12 @@ final class CNumbers {
 
   private CNumbers() {}
 
-  /** Lua 5.1's {@code tostring} of a number. */
+  /** Implements Lua 5.1's {@code tostring} for a number. */
   static String tostring(double number) {
     return g(number, 14);
   }
 
-  /** What a number becomes as an argument of {@code redis.call}. */
+  /** Formats a number as Redis does for an argument of {@code redis.call}. */
   static String argument(double number) {
     return g(number, 17);
   }
@@ -48,7 +48,7 @@ final class CNumbers {
     return floating(number, 'g', precision, "");
   }
 
-  /** Lua 5.1's {@code tonumber} of a string without a base; nil if it is none. */
+  /** Implements Lua 5.1's {@code tonumber} without a base. Returns nil for an invalid number. */
   static LuaValue tonumber(LuaString string) {
     String text = strip(latin1(string));
     String lower = text.toLowerCase(Locale.ROOT);
@@ -71,7 +71,7 @@ final class CNumbers {
     return LuaValue.NIL;
   }
 
-  /** Lua 5.1's {@code tonumber} of a string with a base. */
+  /** Implements Lua 5.1's {@code tonumber} with a base. */
   static LuaValue tonumber(LuaString string, int base) {
     if (base == 10) {
       return tonumber(string);
@@ -90,7 +90,7 @@ final class CNumbers {
     }
   }
 
-  /** C sees a string up to its first NUL. */
+  /** Cuts the text at its first NUL, as C does, and trims whitespace. */
   private static String strip(String text) {
     int from = 0;
     int to = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);
@@ -103,7 +103,7 @@ final class CNumbers {
     return text.substring(from, to);
   }
 
-  /** Lua 5.1's {@code string.format}, byte-safe. */
+  /** Implements Lua 5.1's {@code string.format}, preserving arbitrary bytes. */
   static LuaString format(Varargs args) {
     LuaString format = args.checkstring(1);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -176,7 +176,7 @@ final class CNumbers {
     return text.getBytes(ISO_8859_1);
   }
 
-  /** Lua 5.1's {@code tostring}. */
+  /** Implements Lua 5.1's {@code tostring}. */
   static LuaString text(LuaValue value) {
     if (value.type() == LuaValue.TNUMBER) {
       return LuaString.valueOf(tostring(value.todouble()));
@@ -216,7 +216,7 @@ final class CNumbers {
     String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : plus(flags);
     String body;
     if (Double.isNaN(number)) {
-      // The sign bit of a NaN is shown by glibc; the interpreter's 0/0 has it set on x86.
+      // glibc prints the sign of a NaN, and 0/0 has its sign bit set on x86.
       body = "nan";
     } else if (Double.isInfinite(number)) {
       body = "inf";

@@ -6,18 +6,17 @@ package dev.paddock.testkit;
 
 import java.util.Arrays;
 
-/** The slot of a key in a cluster: CRC16 (XMODEM) of its tag, or of all of it. */
+/** Computes Redis Cluster slots: the CRC16 (XMODEM) of a key's hash tag, or of the whole key. */
 final class ClusterSlots {
   private static final int SLOTS = 16384;
   private static final int POLYNOMIAL = 0x1021;
 
   private ClusterSlots() {}
 
-  /** Whether two keys are of one slot. */
   static boolean same(byte[] one, byte[] other) {
     int open = indexOf(one, '{', 0);
     int close = open < 0 ? -1 : indexOf(one, '}', open + 1);
-    // Mostly both begin alike, up to the end of a tag: then nothing has to be calculated.
+    // Fast path: keys that are equal up to the end of the hash tag need no checksum.
     return (close > open + 1
             && close < other.length
             && Arrays.equals(one, 0, close + 1, other, 0, close + 1))

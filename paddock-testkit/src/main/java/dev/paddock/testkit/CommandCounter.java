@@ -41,7 +41,7 @@ public final class CommandCounter implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
-  // Under the lock.
+  // The following fields are guarded by the lock.
   private final Map<String, Long> counts = new TreeMap<>();
   private long marks;
   private long marksSeen;

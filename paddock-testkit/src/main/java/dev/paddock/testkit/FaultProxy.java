@@ -55,20 +55,20 @@ public final class FaultProxy implements AutoCloseable {
   private volatile boolean refusing;
   private volatile boolean closed;
 
-  /** The settings of one direction. */
+  /** The faults to inject in one direction. */
   private static final class Direction {
     volatile long delayNanos;
     volatile boolean blackHole;
   }
 
-  /** The settings that a connection follows from its begin to its end. */
+  /** The faults for both directions. A connection uses one instance for its whole life. */
   private static final class Faults {
     final Direction up = new Direction();
     final Direction down = new Direction();
     volatile boolean retired;
   }
 
-  /** Bytes and when they may go on; no bytes for the end. */
+  /** Bytes to forward at a given time. An empty chunk marks the end of the stream. */
   private static final class Chunk {
     final long dueNanos;
     final byte[] bytes;
@@ -89,7 +89,7 @@ public final class FaultProxy implements AutoCloseable {
    *
    * @param targetPort the server's port on the loopback interface
    */
-  // Closed by the object that is returned.
+  // The returned proxy closes the socket.
   @SuppressWarnings("resource")
   public static FaultProxy to(int targetPort) {
     try {
@@ -155,7 +155,7 @@ public final class FaultProxy implements AutoCloseable {
     open().forEach(link -> link.end(false));
   }
 
-  /** A copy: a client that is back at once must not be hit twice. */
+  /** Returns a copy, so that a client that reconnects immediately is not disconnected again. */
   private List<Link> open() {
     return List.copyOf(links);
   }
@@ -235,7 +235,7 @@ public final class FaultProxy implements AutoCloseable {
     }
     Link link = new Link(client, server);
     links.add(link);
-    // Whoever comes second, closing or adding, sees the other.
+    // Check after adding the link, so that a concurrent close cannot miss it.
     if (closed || link.followed.retired) {
       link.end(false);
       return;
@@ -274,7 +274,7 @@ public final class FaultProxy implements AutoCloseable {
           }
         }
       } catch (IOException e) {
-        // The other side, or this proxy, has ended the connection; so does what follows.
+        // The peer or this proxy closed the socket, so tell the writer thread to stop.
         queue.add(new Chunk(System.nanoTime(), new byte[0]));
         return;
       }
@@ -292,7 +292,7 @@ public final class FaultProxy implements AutoCloseable {
           to.getOutputStream().write(chunk.bytes);
         }
       } catch (IOException e) {
-        // As above: the connection is over.
+        // The peer or this proxy closed the socket.
         end(false);
         return;
       } catch (InterruptedException e) {
@@ -330,7 +330,7 @@ public final class FaultProxy implements AutoCloseable {
     try {
       closing.run();
     } catch (IOException e) {
-      // It is closed, which was the aim.
+      // The socket is unusable either way.
       return;
     }
   }

@@ -51,25 +51,24 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link FillStore} on Redis has to do, whichever client carries it. A transport's tests
- * extend this and say how a store is opened.
+ * The conformance tests for a {@link FillStore} on Redis. To test a client, extend this class and
+ * implement {@link #newHarness()}.
  *
- * <p>Nothing here depends on the speed of the machine: what must still hold has minutes, what must
- * be over is waited for. After each test every key of Paddock's own must have a TTL.
+ * <p>The tests do not depend on the machine's speed: state that must survive has a long TTL, and
+ * expiry is awaited. After each test, all of Paddock's own keys must have a TTL.
  *
- * <p>Random inputs come from a fixed seed. The system property {@code paddock.tck.seed} sets
- * another.
+ * <p>Random inputs have a fixed seed, which the system property {@code paddock.tck.seed} overrides.
  *
  * @since 0.1.0
  */
 public abstract class FillStoreTck {
-  /** Still holds at the end of any test. */
+  /** A duration in milliseconds that outlasts any test. */
   private static final long LONG = 3_600_000;
 
   private static final long GRACE = 2 * LONG;
   private static final long GRACE_MAX = 24 * LONG;
 
-  /** Over soon. */
+  /** A duration in milliseconds that a test can wait out. */
   private static final long SHORT = 40;
 
   private static final Duration MORE_THAN_SHORT = Duration.ofMillis(SHORT + 20);
@@ -77,7 +76,7 @@ public abstract class FillStoreTck {
   private static final String OWN_KEYS = "pdk:";
   private static final int MUTATIONS = 250;
 
-  /** Where the deadline is in a lease record. */
+  /** The byte offset of the deadline in a lease record. */
   private static final int DEADLINE_AT = 61;
 
   private static final long SEED = Long.getLong("paddock.tck.seed", 1);
@@ -89,22 +88,11 @@ public abstract class FillStoreTck {
   private FillStoreHarness harness;
   private FillStore store;
 
-  /** For subclasses. */
   protected FillStoreTck() {}
 
-  /**
-   * Makes a harness on an empty server.
-   *
-   * @return the harness, which the suite closes
-   * @throws Exception if that fails
-   */
+  /** Creates a harness on an empty server. The suite closes it after each test. */
   protected abstract FillStoreHarness newHarness() throws Exception;
 
-  /**
-   * Opens what each test needs.
-   *
-   * @throws Exception if that fails
-   */
   @BeforeEach
   final void setUp() throws Exception {
     harness = newHarness();
@@ -117,7 +105,7 @@ public abstract class FillStoreTck {
     return another;
   }
 
-  /** Checks what must hold after every test, and closes all. */
+  /** Checks that Paddock's keys all have a TTL, and closes the stores and the harness. */
   @AfterEach
   final void tearDown() {
     if (harness == null) {
@@ -206,7 +194,7 @@ public abstract class FillStoreTck {
   public final void readAll_eachKeyHasItsOwnAnswer_inTheOrderAsked() {
     List<StoreKey> keys = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
-      // Half of them share a slot, where the store is a cluster.
+      // On a cluster, half of these keys share a slot.
       keys.add(StoreKey.of(i % 2 == 0 ? "tck:{all}:" + i : "tck:all:" + i));
     }
     List<StoredEntry> entries = new ArrayList<>();
@@ -424,7 +412,7 @@ public abstract class FillStoreTck {
     assertThat(fill("a", entry(again, bytes(3)))).isEqualTo(FillOutcome.STORED);
   }
 
-  /** As a client library does that sends again what was under way when its connection broke. */
+  /** Simulates a client library that resends its pending commands after reconnecting. */
   @Test
   public final void acquire_replayedAfterAnInvalidate_bringsNoEndedEpochBack() {
     Ask asked = ask("a");
@@ -509,7 +497,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_clockThatSteppedBack_endsTheLease() {
     AcquireReply first = grant("a");
-    // As after a step of the server's clock: the deadline lies further off than the lease is long.
+    // Simulate a backward clock jump: the deadline is more than one lease time away.
     long now = store.nowMillis(key);
     harness
         .console()
@@ -537,7 +525,7 @@ public abstract class FillStoreTck {
     assertThat(leaseKey()).isNull();
   }
 
-  // The degraded load
+  // Degraded loads, which run beside the lease holder's load
 
   @Test
   public final void degraded_oncePerLease_othersGoOnWaiting() {
@@ -1139,7 +1127,7 @@ public abstract class FillStoreTck {
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
   }
 
-  // A replica
+  // Read-only replicas
 
   @Test
   public final void readOnlyReplica_writes_failAsNotHappenedAndReadsGoOn() {
@@ -1175,7 +1163,7 @@ public abstract class FillStoreTck {
         .hasMessageContaining("READONLY");
   }
 
-  // What is stored and none of ours
+  // Foreign or corrupt data
 
   @Test
   public final void garbage_inPlaceOfTheValue_isUnreadableAndReplacedByTheNextFill() {
@@ -1338,7 +1326,7 @@ public abstract class FillStoreTck {
       return Arrays.copyOf(valid, random.nextInt(valid.length));
     }
     if (kind == 1) {
-      // A longer header, as a later version may write, and lengths beyond the value.
+      // Vary the header length: a later version may write more, and it may exceed the value.
       byte[] length = digits(95 + random.nextInt(20), 4);
       System.arraycopy(length, 0, mutated, 5, length.length);
       return mutated;
@@ -1418,7 +1406,7 @@ public abstract class FillStoreTck {
     assertThat(await(store.acquire(ask("c").on(StoreKey.of("c:")).build())).granted()).isTrue();
   }
 
-  // Hints
+  // Pub/sub notifications
 
   @Test
   public final void hints_whenSomebodyWaits_comeForWhateverEndsTheWait() {
@@ -1497,7 +1485,7 @@ public abstract class FillStoreTck {
     put(fresh());
     await(store.expire(key, 0));
     await(store.invalidate(key, 0));
-    // One connection carries all hints in their order: what comes before this one has come.
+    // Notifications arrive in order, so any earlier one would arrive before this one.
     hintFor(sentinel);
     harness.awaitUntil("the sentinel", () -> sentinels.get() > 0);
     assertThat(hints).hasValue(0);
@@ -1538,7 +1526,7 @@ public abstract class FillStoreTck {
     }
   }
 
-  // Barriers and changes
+  // Invalidation timestamps (barriers) and change notifications
 
   private static final byte[] SPACE = "tck:cache:".getBytes(UTF_8);
   private static final StoreKey SPACED = StoreKey.of(SPACE, "key".getBytes(UTF_8));
@@ -1554,7 +1542,7 @@ public abstract class FillStoreTck {
     return ((ReadReply.Found) reply).entry().loadStartMillis();
   }
 
-  /** Tests that a barrier is read as it was raised, and is one of the server's clock. */
+  /** Tests that an invalidation timestamp comes from the server's clock and can be read back. */
   @Test
   public final void barrier_raised_isReadAsTheLoadStartOfAnEntry() {
     long before = store.earliestMillis(BARRIER);
@@ -1564,7 +1552,7 @@ public abstract class FillStoreTck {
     assertThat(raised - 500).isLessThanOrEqualTo(serverMillis() + 1);
   }
 
-  /** Tests that a barrier only rises. */
+  /** Tests that an invalidation timestamp never decreases. */
   @Test
   public final void barrier_raisedLessFar_stays() {
     long far = raise(LONG);
@@ -1572,7 +1560,7 @@ public abstract class FillStoreTck {
     assertThat(barrier()).isEqualTo(far);
   }
 
-  /** Tests that a barrier keeps the longer of two TTLs. */
+  /** Tests that an invalidation timestamp keeps the longer of two TTLs. */
   @Test
   public final void barrier_raisedForLess_lastsAsLongAsBefore() {
     await(store.raiseBarrier(new BarrierRequest(BARRIER, SPACE, "tred", 0, GRACE)));
@@ -1581,7 +1569,7 @@ public abstract class FillStoreTck {
         .isGreaterThan(LONG);
   }
 
-  /** Tests that what is none of ours does not hold up a barrier. */
+  /** Tests that an invalidation timestamp overwrites foreign data under its key. */
   @Test
   public final void barrier_overSomethingElse_takesItsPlace() {
     for (String[] other :
@@ -1650,7 +1638,7 @@ public abstract class FillStoreTck {
     }
   }
 
-  /** Tests which changes are told, and in which form. */
+  /** Tests that watchers are notified of writes and invalidations, but not of fills. */
   @Test
   public final void watch_changesOfASpace_areToldToOthersAndNoFills() {
     FillStore other = open(harness.environment());
@@ -1680,7 +1668,7 @@ public abstract class FillStoreTck {
     await(store.put(SPACED, fresh(), LONG, LONG));
     await(store.expire(SPACED, 0));
     await(store.invalidate(SPACED, 0));
-    // Another space.
+    // This key has no key space, so the watcher must not hear about it.
     await(store.invalidate(key, 0));
     long raised = raise(0);
     harness.awaitUntil("the last message", () -> told.contains("tred " + raised));
@@ -1693,7 +1681,7 @@ public abstract class FillStoreTck {
     watch.close();
   }
 
-  /** Makes somebody wait for a key, and ends the wait. */
+  /** Triggers a notification for a key, by adding a waiter and then invalidating the key. */
   private void hintFor(StoreKey of) {
     await(store.acquire(ask("hint-holder").on(of).build()));
     await(store.acquire(ask("hint-waiter").on(of).build()));
@@ -1760,13 +1748,13 @@ public abstract class FillStoreTck {
     assertThat(await(other.acquire(ask("a").build())).status()).isEqualTo(Status.GRANTED);
   }
 
-  // Words for the above
+  // Helpers
 
   private Ask ask(String who) {
     return new Ask(who);
   }
 
-  /** An acquire request with long times, unless told otherwise. */
+  /** Builds an acquire request. By default, nothing in it expires during a test. */
   private final class Ask {
     private final String who;
     private StoreKey on = key;
@@ -1867,7 +1855,7 @@ public abstract class FillStoreTck {
     return harness.await(stage);
   }
 
-  /** 32 hexadecimal digits that are the same for the same name. */
+  /** Derives an owner ID of 32 hexadecimal digits from a name. */
   private static String owner(String who) {
     return Sha1.hex(who.getBytes(UTF_8)).substring(0, 32);
   }

@@ -31,7 +31,7 @@ final class InMemoryChannels {
 
   private final ReentrantLock lock;
   private final Map<StoreKey, Set<Subscriber>> subscribers =
-      new LinkedHashMap<>(); // under the lock
+      new LinkedHashMap<>(); // guarded by lock
   private volatile boolean denied;
   private volatile boolean sharded;
 
@@ -70,7 +70,7 @@ final class InMemoryChannels {
     }
   }
 
-  /** Returns whether it was subscribed. */
+  /** Returns whether the subscriber was registered. */
   boolean remove(Subscriber subscriber) {
     lock.lock();
     try {

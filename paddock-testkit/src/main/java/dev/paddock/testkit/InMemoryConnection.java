@@ -38,7 +38,7 @@ final class InMemoryConnection implements RedisTransport {
   private final InMemoryChannels channels;
   private final String client;
   private final Environment env;
-  // In the order of sending, so that a break of the connection is reported in that order.
+  // Sorted by request number, so that a disconnect fails requests in the order they were sent.
   private final NavigableMap<Long, CompletableFuture<?>> pending = new ConcurrentSkipListMap<>();
   private volatile boolean closed;
 
@@ -162,7 +162,7 @@ final class InMemoryConnection implements RedisTransport {
         fate,
         () -> {
           Executed executed = server.serve(request, command, ownKeys, ownArgs);
-          // Of a request that arrives twice the first reply counts.
+          // If a request arrives twice, only the first reply is delivered.
           if (replied.compareAndSet(false, true)) {
             after(
                 fate.replyDelay(),
@@ -212,7 +212,7 @@ final class InMemoryConnection implements RedisTransport {
     }
   }
 
-  /** Runs the server's side of a request: never, once or twice. */
+  /** Delivers a request to the server zero, one or two times, as its fate specifies. */
   private void arrive(RequestFate fate, Runnable onServer) {
     if (!fate.executed()) {
       return;
@@ -227,7 +227,7 @@ final class InMemoryConnection implements RedisTransport {
     }
   }
 
-  /** Waits for the end of a {@code CLIENT PAUSE}. */
+  /** Runs a request now, or when the current {@code CLIENT PAUSE} ends. */
   private void enter(Runnable onServer) {
     long left = server.pauseLeftMillis();
     if (left > 0) {
@@ -253,7 +253,7 @@ final class InMemoryConnection implements RedisTransport {
     try {
       env.executor().execute(task);
     } catch (RejectedExecutionException e) {
-      // The environment was closed before the connection: nobody else is left to run it.
+      // The environment is already closed, so run the task on this thread.
       task.run();
     }
   }

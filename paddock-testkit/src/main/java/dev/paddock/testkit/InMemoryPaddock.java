@@ -51,7 +51,7 @@ public final class InMemoryPaddock implements AutoCloseable {
   private static final Duration REAL_MAX = Duration.ofSeconds(30);
   private static final Duration VIRTUAL_MAX = Duration.ofMinutes(10);
 
-  /** There is no network to give up on, and a build machine may stand still for a second. */
+  /** The command timeout in real time. It is long because a build machine may stall. */
   private static final Duration REAL_COMMAND_MAX = Duration.ofSeconds(30);
 
   private final @Nullable VirtualEnvironment environment;
@@ -102,7 +102,7 @@ public final class InMemoryPaddock implements AutoCloseable {
     Environment clock =
         environment instanceof SkewedEnvironment skewed ? skewed.base() : environment;
     if (clock instanceof VirtualEnvironment virtual) {
-      // Nobody else would run what opening waits for.
+      // Opening waits for tasks that run only while this thread drives the environment.
       return virtual.await(
           RedisFillStore.openAsync(redis.connect(client, environment), environment, options),
           options.connectTimeout());

@@ -79,7 +79,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private final ReentrantLock lock = new ReentrantLock();
   private final InMemoryChannels channels = new InMemoryChannels(lock);
 
-  // Under the lock, all of them.
+  // The fields in this group are guarded by the lock.
   private final RedisKeyspace keyspace = new RedisKeyspace();
   private final ScriptCache scripts = new ScriptCache();
   private final Set<InMemoryConnection> connections = new LinkedHashSet<>();
@@ -112,7 +112,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     this.startedAtMillis = clockMillis();
   }
 
-  /** Not drawn from the environment's randomness, which a restart need not disturb. */
+  /** Derives the ID from a counter, so that a restart consumes no seeded random numbers. */
   private static String newRunId() {
     return Sha1.hex(("run " + RUNS.incrementAndGet()).getBytes(UTF_8));
   }
@@ -158,31 +158,27 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     clockOffsetMillis.addAndGet(by.toMillis());
   }
 
-  /**
-   * Reads the server's clock.
-   *
-   * @return milliseconds since 1970
-   */
+  /** Returns the server's time, in milliseconds since the epoch. */
   public long clockMillis() {
     return environment.wallMillis() + clockOffsetMillis.get();
   }
 
   /**
-   * Sets the microsecond of the next command, for a comparison with a real server that has just
-   * told its own. The clock goes on from there with the environment's.
+   * Sets the exact time of the next command, to match a real server in a comparison test. The clock
+   * then continues to advance with the environment's.
    */
   void setClockMicros(long micros) {
     lock.lock();
     try {
       clockOffsetMillis.set(Math.floorDiv(micros, 1000L) - environment.wallMillis());
-      // The next command's is the one after this.
+      // The next command adds one microsecond.
       lastMicros = micros - 1;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Takes over what a real server's INFO says of itself, for a comparison with it. */
+  /** Makes INFO report a real server's run ID, start time and mode, for a comparison test. */
   void impersonate(String realRunId, long realStartMillis, String realMode) {
     lock.lock();
     try {
@@ -320,11 +316,11 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** What INFO said of the server last, and of what it was made. */
+  /** The cached reply to INFO server, with the values that it was built from. */
   private record ServerInfo(String mode, String runId, long uptimeSeconds, String text) {}
 
   private String serverInfo() {
-    // As a server counts it: between two readings of a clock of whole seconds.
+    // Like Redis, truncate both times to seconds before subtracting.
     long uptime = Math.floorDiv(clockMillis(), 1000) - Math.floorDiv(startedAtMillis, 1000);
     ServerInfo info = lastInfo;
     if (info == null
@@ -406,7 +402,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return channels.subscriberCount();
   }
 
-  // The operator's connection
+  // The admin console
 
   @Override
   public @Nullable Object command(Object... words) {
@@ -422,7 +418,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return executed.reply;
   }
 
-  // What happens on the server
+  // Command execution
 
   /** A reply, or an error, and the messages to send after it. */
   record Executed(
@@ -430,7 +426,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       @Nullable RedisReplyException error,
       List<RedisKeyspace.Message> messages) {}
 
-  /** What is to be done on the server, under the lock. */
+  /** A server-side operation that runs under the lock. */
   private interface Work {
     @Nullable Object run(List<RedisKeyspace.Message> messages);
   }
@@ -442,7 +438,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
       try {
         return new Executed(work.run(messages), null, messages);
       } catch (RedisReplyException e) {
-        // A script that fails half-way has published what it has published.
+        // Messages that a script published before it failed are still delivered.
         return new Executed(null, e, messages);
       }
     } finally {
@@ -495,8 +491,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /**
-   * The time of one command, finer than the clock: as on a real server, two commands of a
-   * millisecond have different microseconds.
+   * Returns the time for the next command. As on a real server, commands within the same
+   * millisecond get different microseconds.
    */
   private long microsOfThis() {
     long micros = clockMillis() * 1000;
@@ -543,7 +539,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  // What connections ask of the server
+  // Methods for InMemoryConnection
 
   /**
    * A client's command, without its keys and arguments.
@@ -552,12 +548,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    */
   record Command(String name, Supplier<@Nullable String> script, Action action) {}
 
-  /** What a command does on the server, under the lock. */
+  /** The implementation of a command. It runs under the server's lock. */
   interface Action {
     @Nullable Object run(List<RedisKeyspace.Message> messages, byte[][] keys, byte[][] args);
   }
 
-  /** A command whose only arguments are keys. */
+  /** Creates a command whose only arguments are keys. */
   Command keyCommand(String name) {
     return new Command(
         name,
@@ -594,7 +590,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  /** Gives a request its number. */
+  /** Creates a request with the next sequence number. */
   RedisRequest request(
       String client, String name, @Nullable String script, byte[][] keys, byte[][] args) {
     long number;
@@ -611,7 +607,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     return interceptor.intercept(request);
   }
 
-  /** How long a {@code CLIENT PAUSE} still lasts; not positive if there is none. */
+  /** Returns the remaining time of a {@code CLIENT PAUSE}; not positive if there is none. */
   long pauseLeftMillis() {
     return pausedUntilMillis - clockMillis();
   }
@@ -630,7 +626,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     if (watching == null) {
       return execute(work);
     }
-    // Since the request was sent the server may have forgotten its script, or learned it.
+    // The script may have been flushed or loaded since the request was sent.
     String text = script.get();
     RedisRequest arrived = Objects.equals(text, request.script()) ? request : request.running(text);
     watching.before(arrived);
@@ -657,7 +653,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     }
   }
 
-  // The first connection
+  // RedisTransport, delegated to the first connection
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {

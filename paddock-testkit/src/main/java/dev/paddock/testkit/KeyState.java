@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 public record KeyState(
     String type, @Nullable String string, Map<String, String> fields, long ttlMillis) {
 
-  /** Keeps the order of the fields. */
+  /** Copies the fields, preserving their order. */
   public KeyState {
     fields = Collections.unmodifiableMap(new LinkedHashMap<>(fields));
   }
 
-  /** Shows the beginning of the value. */
+  /** Returns the type, the TTL and the first 200 characters of the value. */
   @Override
   public String toString() {
     String value = string == null ? fields.toString() : string;

@@ -39,11 +39,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What every {@link LeaseStore} has to do, whatever keeps the leases. A store's tests extend this
- * and say how it is opened.
+ * The conformance tests for a {@link LeaseStore}. To test a store, extend this class and implement
+ * {@link #newHarness()}.
  *
- * <p>Nothing here depends on the speed of the machine: what must still hold has minutes, what must
- * be over is waited for.
+ * <p>The tests do not depend on the machine's speed: leases that must survive are long, and expiry
+ * is awaited.
  *
  * @since 0.1.0
  */
@@ -58,22 +58,11 @@ public abstract class LeaseStoreTck {
   private String name;
   private long longMillis;
 
-  /** For subclasses. */
   protected LeaseStoreTck() {}
 
-  /**
-   * Makes a harness on servers without any lease.
-   *
-   * @return the harness, which the suite closes
-   * @throws Exception if that fails
-   */
+  /** Creates a harness on servers that hold no leases. The suite closes it after each test. */
   protected abstract LeaseStoreHarness newHarness() throws Exception;
 
-  /**
-   * Opens what each test needs.
-   *
-   * @throws Exception if that fails
-   */
   @BeforeEach
   final void setUp() throws Exception {
     harness = newHarness();
@@ -89,7 +78,6 @@ public abstract class LeaseStoreTck {
     return another;
   }
 
-  /** Closes all. */
   @AfterEach
   final void tearDown() {
     if (harness != null) {
@@ -233,7 +221,8 @@ public abstract class LeaseStoreTck {
   private record Holder(String owner, long token) {}
 
   /**
-   * Tries until the lease is granted, as a new owner each time: a refused one may be released late.
+   * Retries until the lease is granted. Each attempt uses a new owner, because the store may still
+   * be releasing a refused attempt.
    */
   private Holder acquireInTime(LeaseStore by) {
     Holder[] last = new Holder[1];
@@ -441,7 +430,7 @@ public abstract class LeaseStoreTck {
     }
   }
 
-  /** The store's own expiry comes much later here, as it does after a restart or a failover. */
+  /** Tests that the holder ends the hold when the store's expiry is late, as after a failover. */
   @Test
   final void minimumHold_overByItsHoldersClock_endsAndWakesTheWaiter() {
     Duration hold = Duration.ofMillis(longMillis);
@@ -468,7 +457,7 @@ public abstract class LeaseStoreTck {
     long before = System.nanoTime();
     holder.runBriefJob(hold);
 
-    // Its timers never run.
+    // The holder's clock never advances, as if its process had exited.
     acquireInTime(store);
 
     if (harness.isRealTime()) {
@@ -488,7 +477,7 @@ public abstract class LeaseStoreTck {
     assertThat(release(store, owner)).isTrue();
   }
 
-  // ---- hints
+  // ---- notifications
 
   @Test
   final void hint_releaseWhileSomebodyWaits_arrives() {

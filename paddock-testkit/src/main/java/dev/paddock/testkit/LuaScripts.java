@@ -31,10 +31,10 @@ import org.luaj.vm2.lib.TableLib;
 import org.luaj.vm2.lib.VarArgFunction;
 
 /**
- * Runs scripts as the server's Lua 5.1 does, on LuaJ: its numbers become text by C's rules, strings
- * are bytes, the globals are the server's and can't be added to.
+ * Runs scripts on LuaJ with the behavior of Redis's Lua 5.1. Numbers are formatted as in C, strings
+ * are bytes, and scripts cannot add globals.
  *
- * <p>Thread-safe: scripts share only what they can't change in a way that another would notice.
+ * <p>This class is thread-safe, because each run has its own table of globals.
  */
 final class LuaScripts {
   private static final String[] FROM_BASE = {
@@ -63,7 +63,7 @@ final class LuaScripts {
   private static final LuaString ARGV = LuaString.valueOf("ARGV");
   private static final LuaString REDIS = LuaString.valueOf("redis");
 
-  /** What executes the commands of the script that this thread runs. */
+  /** Executes {@code redis.call} for the script that is running on the current thread. */
   private static final ThreadLocal<Function<byte[][], @Nullable Object>> CURRENT =
       new ThreadLocal<>();
 
@@ -114,11 +114,7 @@ final class LuaScripts {
     return picked;
   }
 
-  /**
-   * Compiles a script.
-   *
-   * @throws RedisReplyException if its syntax is wrong
-   */
+  /** Compiles a script, or throws {@link RedisReplyException} on a syntax error. */
   static Prototype compile(byte[] script) {
     try {
       return LuaC.instance.compile(new ByteArrayInputStream(script), "@user_script");
@@ -128,11 +124,10 @@ final class LuaScripts {
   }
 
   /**
-   * Runs a script.
+   * Runs a script, and returns its reply as one of the types that {@link RedisKeyspace} uses.
    *
-   * @param redis executes a command; throws {@link RedisReplyException}
-   * @return its reply in the form of {@link RedisKeyspace}
-   * @throws RedisReplyException if it ends with an error, or returns one
+   * @param redis executes the script's commands
+   * @throws RedisReplyException if the script raises or returns an error
    */
   static @Nullable Object run(
       Prototype script,
@@ -181,7 +176,7 @@ final class LuaScripts {
     return guard;
   }
 
-  /** What all scripts share of the server; they can't change it. */
+  /** The {@code redis} table. It is read-only once built, because all scripts share it. */
   private static final class Library extends LuaTable {
     private boolean complete;
 
@@ -261,13 +256,12 @@ final class LuaScripts {
     return table;
   }
 
-  /** From a reply to Lua. */
   private static LuaValue value(@Nullable Object reply) {
     if (reply == null) {
       return LuaValue.FALSE;
     }
     if (reply instanceof byte[] bytes) {
-      // Nothing changes the bytes of a reply, nor those of a string.
+      // No copy is needed, because neither replies nor Lua strings are ever modified.
       return LuaString.valueUsing(bytes);
     }
     if (reply instanceof Long number) {
@@ -286,7 +280,6 @@ final class LuaScripts {
     return table;
   }
 
-  /** From Lua to a reply. */
   private static @Nullable Object reply(LuaValue value) {
     return switch (value.type()) {
       case LuaValue.TSTRING -> bytes(value);
@@ -341,7 +334,7 @@ final class LuaScripts {
     };
   }
 
-  /** LuaJ's own turns a table that is thrown into text, and always adds the position. */
+  /** Implements {@code error}. LuaJ's version stringifies tables and always adds the position. */
   private static Varargs raise(Varargs args) {
     LuaValue thrown = args.arg(1);
     throw thrown.type() == LuaValue.TSTRING && args.optint(2, 1) > 0
@@ -349,7 +342,7 @@ final class LuaScripts {
         : new LuaError(thrown);
   }
 
-  /** As the server has it: what a command's error leaves is its text, not the table around it. */
+  /** Implements {@code pcall}. Like Redis, it returns a command's error as text, not as a table. */
   private static Varargs pcall(Varargs args) {
     try {
       return LuaValue.varargsOf(LuaValue.TRUE, args.checkvalue(1).invoke(args.subargs(2)));

@@ -13,20 +13,20 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waits of harnesses on real servers, for as long as a slow machine may need. */
+/** Waiting in real time, with a timeout that is generous enough for a slow machine. */
 final class RealTime {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 5;
 
   private RealTime() {}
 
-  /** Waits for a stage, not by polling: the suites wait for thousands of replies. */
+  /** Blocks until a stage completes. Polling would be too slow for thousands of replies. */
   static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     try {
       return future.get(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
-      // In the form that the harness promises.
+      // Rethrow as the CompletionException that the harness documents.
       return future.join();
     } catch (TimeoutException e) {
       throw new AssertionError("waited " + LIMIT + " in vain for a stage to complete", e);
@@ -36,7 +36,6 @@ final class RealTime {
     }
   }
 
-  /** Waits until something holds. */
   static void awaitUntil(String what, BooleanSupplier condition) {
     long start = System.nanoTime();
     while (!condition.getAsBoolean()) {

@@ -41,13 +41,13 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class RedisClusterProcess implements AutoCloseable {
-  /** How many slots a cluster has. */
+  /** The number of hash slots in a cluster. */
   public static final int SLOTS = 16384;
 
   private static final int MASTERS = 3;
   private static final int NODES = 2 * MASTERS;
 
-  /** A node listens on its port and, for other nodes, on this much more. */
+  /** The offset from a node's client port to its cluster bus port. */
   private static final int BUS_OFFSET = 10_000;
 
   private static final int PORT_MIN = 12_000;
@@ -102,7 +102,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     }
   }
 
-  /** One with a free bus port. */
+  /** Returns a free port whose cluster bus port is free too. */
   private static int freePort(SplittableRandom random) {
     for (int attempt = 0; attempt < PORT_TRIES_MAX; attempt++) {
       int port = random.nextInt(PORT_MIN, PORT_END);
@@ -117,7 +117,6 @@ public final class RedisClusterProcess implements AutoCloseable {
     try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return probe.isBound();
     } catch (IOException e) {
-      // Somebody has it.
       return false;
     }
   }
@@ -143,7 +142,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     }
   }
 
-  /** ADDSLOTSRANGE would be shorter, but is younger than 6.2. */
+  /** Uses ADDSLOTS, because Redis 6.2 does not have ADDSLOTSRANGE. */
   private static void addSlots(RedisServerProcess node, int from, int to) {
     List<Object> words = new ArrayList<>(List.of("CLUSTER", "ADDSLOTS"));
     for (int slot = from; slot < to; slot++) {
@@ -181,7 +180,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return true;
   }
 
-  /** Who is master of what, and whose replica, as one node sees it. */
+  /** Describes the roles and slots of all healthy nodes, as the given node sees them. */
   private static String owners(RedisServerProcess node) {
     return view(node)
         .lines()
@@ -233,11 +232,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return List.copyOf(nodes);
   }
 
-  /**
-   * Returns a URI that names all nodes.
-   *
-   * @return {@code redis://127.0.0.1:port,127.0.0.1:port,...}
-   */
+  /** Returns a URI that lists all nodes, {@code redis://127.0.0.1:port,127.0.0.1:port,...}. */
   public String uri() {
     return nodes.stream()
         .map(node -> "127.0.0.1:" + node.port())
@@ -253,12 +248,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return console;
   }
 
-  /**
-   * Computes the slot of a key.
-   *
-   * @param key the key
-   * @return 0 to 16383
-   */
+  /** Returns the slot of a key, from 0 to 16383. */
   public static int slotOf(byte[] key) {
     return ClusterSlots.of(key);
   }
@@ -337,7 +327,6 @@ public final class RedisClusterProcess implements AutoCloseable {
    * Kills the master of a key (SIGKILL). Its replica takes over within seconds; {@link
    * #awaitMaster} waits for that.
    *
-   * @param key the key
    * @return the node that was killed; it can be restarted, and becomes a replica
    */
   public RedisServerProcess killMasterOf(byte[] key) {
@@ -346,11 +335,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return master;
   }
 
-  /**
-   * Waits until a running master serves a key and the cluster is stable.
-   *
-   * @return its master
-   */
+  /** Waits until the cluster is stable and a running master serves the key, and returns it. */
   public RedisServerProcess awaitMaster(byte[] key) {
     await("a master of slot " + slotOf(key), () -> findMaster(slotOf(key)) != null);
     awaitStable();
@@ -447,14 +432,14 @@ public final class RedisClusterProcess implements AutoCloseable {
   /** Stops all nodes and deletes their directories. Calling it again has no effect. */
   @Override
   public void close() {
-    // Replicas first, and by force: a cluster that ends in order would fail over on the way.
+    // Kill the replicas first, because a graceful shutdown would trigger failovers.
     for (int i = nodes.size() - 1; i >= 0; i--) {
       nodes.get(i).kill();
       nodes.get(i).close();
     }
   }
 
-  /** Sends each command where it belongs. */
+  /** Routes each command to the nodes that must execute it. */
   private final class ClusterConsole implements RedisConsole {
     @Override
     public @Nullable Object command(Object... words) {

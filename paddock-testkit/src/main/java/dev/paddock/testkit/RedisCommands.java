@@ -52,11 +52,10 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
   /**
    * Connects to a server on the loopback interface.
    *
-   * @param port its port
    * @param timeout the timeout for connecting and for each reply; at least 1 ms
    * @throws StoreException if the server can't be reached
    */
-  // Closed by the object that is returned, or below if there is none.
+  // The returned connection closes the socket, or the catch block does.
   @SuppressWarnings("resource")
   public static RedisCommands connect(int port, Duration timeout) {
     Socket socket = new Socket();
@@ -115,7 +114,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     return reply;
   }
 
-  /** Waits, for as long as it takes, for what the server sends by itself. */
+  /** Blocks without a timeout until the server pushes a message, such as a line of MONITOR. */
   @Nullable Object readPushed() throws IOException {
     socket.setSoTimeout(0);
     return read();
@@ -193,7 +192,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     }
   }
 
-  /** Tells whether the connection was closed here, by a failure or by {@link #close()}. */
+  /** Returns whether this side closed the connection, after a failure or in {@link #close()}. */
   boolean isClosed() {
     return socket.isClosed();
   }
@@ -208,7 +207,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      // Nothing is left to do with it.
+      // The socket is unusable either way.
       return;
     }
   }

@@ -31,7 +31,6 @@ public interface RedisConsole {
    *
    * @param words the command and its arguments: each a {@code byte[]}, or an object whose {@code
    *     toString()} is sent
-   * @return the reply
    * @throws dev.paddock.redis.RedisReplyException if the server answers with an error
    * @throws dev.paddock.StoreException if there is no answer
    */

@@ -38,27 +38,27 @@ final class RedisKeyspace {
   private static final long NEVER = -1;
   private static final Set<String> EXPIRE_CONDITIONS = Set.of("NX", "XX", "GT", "LT");
 
-  /** The circumstances of one command or script. */
+  /** The execution context of one command or script. */
   static final class Call {
     final long nowMicros;
     final boolean outOfMemory;
     final boolean readOnly;
     final boolean mayPublish;
 
-    /** Tells how many subscribers would get a message, for the reply of PUBLISH. */
+    /** Counts the subscribers of a message, for the reply of PUBLISH. */
     final ToLongFunction<Message> receivers;
 
-    /** The keys that were announced; null for all. */
+    /** The script's KEYS, or null outside a script, where all keys are accessible. */
     final byte @Nullable [][] announced;
 
     private final StoreKey @Nullable [] names;
 
-    /** What INFO says, by section. */
+    /** Supplies the text of an INFO section. */
     final UnaryOperator<String> info;
 
     final List<Message> published = new ArrayList<>();
 
-    /** After its first write a script can't be stopped any more, out of memory or not. */
+    /** Whether a write has happened. After that, Redis lets a script exceed the memory limit. */
     boolean hasWritten;
 
     Call(
@@ -79,7 +79,7 @@ final class RedisKeyspace {
       this.names = announced == null ? null : new StoreKey[announced.length];
     }
 
-    /** The name of a key: of those that were announced each is made only once. */
+    /** Converts a key to a StoreKey, caching the result for the script's declared keys. */
     private StoreKey name(byte[] key) {
       if (announced != null && names != null) {
         for (int i = 0; i < announced.length; i++) {
@@ -139,19 +139,21 @@ final class RedisKeyspace {
     NONE,
     READ,
     WRITE,
-    /** Writes and may take memory: refused when there is none. */
+    /** A write that may allocate memory, and is rejected when the server is out of memory. */
     DENY_OOM
   }
 
-  /** Arity as Redis counts it: with the name; negative for a minimum. */
+  /**
+   * A supported command. As in Redis, its arity includes the name, and is negative for a minimum.
+   */
   record Command(int arity, Access access, boolean manyKeys, Body body) {}
 
-  /** A value with its end. */
+  /** A value and its expiry time. */
   private static final class Cell {
     Object value;
     long expiresAtMillis = NEVER;
 
-    /** How it was shown last, and after how many writes: it is looked at far more often. */
+    /** The last snapshot of this key, which is reused until the next write to any key. */
     private @Nullable KeyState shown;
 
     private long shownAfter;
@@ -213,18 +215,17 @@ final class RedisKeyspace {
     return Map.copyOf(all);
   }
 
-  /** Tells whether this is a command of this model. */
+  /** Returns whether this model supports the command. */
   static boolean knows(String name) {
     return COMMANDS.containsKey(name.toUpperCase(Locale.ROOT));
   }
 
-  /** Finds a command; null if there is none of this name. */
+  /** Returns the command with this name in any case, or null if it is not supported. */
   private static @Nullable Command command(String name) {
     Command command = COMMANDS.get(name);
     return command == null ? COMMANDS.get(name.toUpperCase(Locale.ROOT)) : command;
   }
 
-  /** Executes a command. */
   @Nullable Object execute(Call call, byte[][] words) {
     Command command = command(new String(words[0], UTF_8));
     if (command == null) {
@@ -281,7 +282,7 @@ final class RedisKeyspace {
     return false;
   }
 
-  /** Takes a single step. */
+  /** Implements SCAN by returning all matching keys in one reply. */
   private Object scan(Call call, byte[][] words) {
     boolean match = words.length > 3 && ascii(words[2]).equalsIgnoreCase("MATCH");
     return List.of(
@@ -298,19 +299,18 @@ final class RedisKeyspace {
         .toList();
   }
 
-  /** Returns a copy of all keys. */
   RedisKeyspace copy() {
     RedisKeyspace copy = new RedisKeyspace();
     copy.replaceBy(this);
     return copy;
   }
 
-  /** Forgets all keys and takes over those of another. */
+  /** Replaces all keys with a copy of another keyspace's keys. */
   void replaceBy(RedisKeyspace other) {
     cells.clear();
     other.cells.forEach(
         (key, cell) -> {
-          // Strings and lists are replaced when they change, never changed in place.
+          // Only hashes are modified in place, so strings and lists can be shared.
           Cell own =
               new Cell(
                   cell.value instanceof Map<?, ?> ? new LinkedHashMap<>(hash(cell)) : cell.value);
@@ -319,7 +319,7 @@ final class RedisKeyspace {
         });
   }
 
-  /** Returns what is there now, by name. */
+  /** Returns the state of every key that has not expired. */
   Map<StoreKey, KeyState> snapshot(long nowMillis) {
     Map<StoreKey, KeyState> all = new LinkedHashMap<>();
     for (StoreKey key : List.copyOf(cells.keySet())) {
@@ -331,7 +331,7 @@ final class RedisKeyspace {
     return all;
   }
 
-  /** Returns what is there now under one name; null if there is nothing. */
+  /** Returns the state of a key, or null if it does not exist. */
   @Nullable KeyState state(StoreKey key, long nowMillis) {
     Cell cell = find(nowMillis, key);
     return cell == null ? null : state(cell, nowMillis);
@@ -493,7 +493,7 @@ final class RedisKeyspace {
     throw error(WRONG_TYPE);
   }
 
-  /** As a real server: nothing, and no error, for a key of another type. */
+  /** Implements MGET. Like Redis, it returns nil for a key of another type. */
   private static Object mget(RedisKeyspace space, Call call, byte[][] words) {
     List<@Nullable Object> all = list();
     for (int i = 1; i < words.length; i++) {
@@ -745,7 +745,7 @@ final class RedisKeyspace {
     return hash(cell);
   }
 
-  // A map in a cell is always one that hset made.
+  // The only maps that are stored are hashes of this type.
   @SuppressWarnings("unchecked")
   private static Map<StoreKey, byte[]> hash(Cell cell) {
     return (Map<StoreKey, byte[]>) cell.value;
@@ -757,7 +757,7 @@ final class RedisKeyspace {
 
   private @Nullable Cell find(long nowMillis, StoreKey key) {
     Cell cell = cells.get(key);
-    // As Redis has it: in the very millisecond of its end a key is still there, with PTTL 0.
+    // As in Redis, a key still exists in the millisecond of its expiry, with a PTTL of 0.
     if (cell != null && cell.expiresAtMillis != NEVER && nowMillis > cell.expiresAtMillis) {
       cells.remove(key);
       return null;

@@ -43,7 +43,7 @@ public record RedisRequest(
     return script != null && script.contains(text);
   }
 
-  /** The same request, with the text of the script that the server knows by its hash by now. */
+  /** Returns a copy of this request with the given script source. */
   RedisRequest running(@Nullable String text) {
     return new RedisRequest(number, client, name, text, keys, args);
   }

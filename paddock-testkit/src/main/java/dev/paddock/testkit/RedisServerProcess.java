@@ -124,9 +124,9 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /**
-   * As {@link #start(Path, String...)}, on ports of the caller's choice.
+   * Like {@link #start(Path, String...)}, on a port that the caller chooses.
    *
-   * @param ports gives a port that is free, again and again if others are faster to take it
+   * @param ports supplies a free port, and is called again if another process takes it first
    */
   static RedisServerProcess start(Path program, IntSupplier ports, String... settings) {
     return launch(
@@ -193,7 +193,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /** The program that tests run on, see {@link #PROPERTY}. */
+  /** Returns the server binary that {@link #PROPERTY} selects. */
   static Path chosen() {
     String property = System.getProperty(PROPERTY);
     String choice = property == null ? System.getenv(PROPERTY) : property;
@@ -284,7 +284,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private static boolean isStopped(Path state) {
     try {
-      // "pid (program) T ...": the program's name may hold anything.
+      // The format is "pid (program) T ...", and the program's name may contain parentheses.
       String text = Files.readString(state, UTF_8);
       return text.startsWith(") T ", text.lastIndexOf(')'));
     } catch (IOException e) {
@@ -325,7 +325,7 @@ public final class RedisServerProcess implements AutoCloseable {
       if (closed) {
         throw new IllegalStateException("the server was closed");
       }
-      // For a moment after its end the port may be taken by connections that linger.
+      // Lingering connections may keep the port in use for a moment.
       for (int attempt = 1; !launch(port); attempt++) {
         if (attempt == STARTS_MAX) {
           throw failure("it did not come up again on port " + port);
@@ -353,7 +353,7 @@ public final class RedisServerProcess implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(reaper);
     } catch (IllegalStateException e) {
-      // The JVM is ending; the hook then finds nothing to do.
+      // The JVM is already shutting down, and the hook will find nothing to do.
       return;
     }
   }
@@ -381,7 +381,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  /** Tells whether it came up; another process may have been faster to take the port. */
+  /** Starts the process. Returns false if it exits, for example because the port was taken. */
   private boolean launch(int onPort) {
     List<String> command = new ArrayList<>(program);
     command.addAll(sentinelConfiguration == null ? options(onPort) : sentinel(onPort));
@@ -419,7 +419,7 @@ public final class RedisServerProcess implements AutoCloseable {
     return options;
   }
 
-  /** A Sentinel keeps what it learns in its file, so after a restart the file is left alone. */
+  /** Returns a Sentinel's arguments. Keeps an existing config file, which holds its state. */
   private List<String> sentinel(int onPort) {
     Path file = folder.resolve("sentinel-" + onPort + ".conf");
     try {
@@ -435,16 +435,16 @@ public final class RedisServerProcess implements AutoCloseable {
     return List.of(file.toString(), "--sentinel");
   }
 
-  /** A server of somebody else on the same port must not be taken for ours. */
+  /** Returns whether the server responds, and is not another process on the same port. */
   private static boolean answers(int port, long pid) {
     try (RedisCommands probe = RedisCommands.connect(port, REPLY_MAX)) {
       return probe.text("PING").equals("PONG")
           && probe.text("INFO", "server").contains("process_id:" + pid + "\r\n");
     } catch (RedisReplyException e) {
-      // One that wants a password can't be asked whose it is; any other is still loading.
+      // With a password, we cannot check the pid. Other errors mean that it is still loading.
       return String.valueOf(e.getMessage()).startsWith("NOAUTH");
     } catch (RuntimeException e) {
-      // Not yet: it does not listen.
+      // The server is not listening yet.
       return false;
     }
   }
@@ -470,8 +470,7 @@ public final class RedisServerProcess implements AutoCloseable {
         return;
       }
       if (inOrder) {
-        // A paused process would not hear SIGTERM. Should it end by itself just now, all the
-        // better.
+        // A paused process cannot handle SIGTERM. If SIGCONT fails, it has already exited.
         send("CONT", running.pid());
         running.destroy();
         if (waitFor(running)) {
@@ -495,7 +494,7 @@ public final class RedisServerProcess implements AutoCloseable {
         try {
           return ending.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
-          // A server left behind would be worse than a late reaction.
+          // Keep waiting, so that an interrupt does not leave a server running.
           interrupted = true;
         }
       }
@@ -568,7 +567,7 @@ public final class RedisServerProcess implements AutoCloseable {
             }
           });
     } catch (IOException e) {
-      // A few bytes in the temporary folder are no reason to fail a test.
+      // Leftover temporary files should not fail a test.
       return;
     }
   }

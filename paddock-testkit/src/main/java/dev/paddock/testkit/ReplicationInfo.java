@@ -7,16 +7,12 @@ package dev.paddock.testkit;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/**
- * What a server says about its part in a replication.
- *
- * @param replicasOnline how many replicas it knows to be in sync with it
- */
+/** The parsed reply to {@code INFO replication}. */
 record ReplicationInfo(boolean primary, boolean inSync, long offset, long replicasOnline) {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   static ReplicationInfo of(RedisServerProcess server) {
-    // A connection of its own: a server that becomes a replica may close the others.
+    // Use a new connection, because a server may drop its clients when it becomes a replica.
     try (RedisCommands commands = server.connect()) {
       String info = commands.text("INFO", "replication");
       boolean primary = info.contains("role:master\r\n");
@@ -38,7 +34,7 @@ record ReplicationInfo(boolean primary, boolean inSync, long offset, long replic
         .orElse("");
   }
 
-  /** Waits for a minute at most; see {@link Servers#await}. */
+  /** Calls {@link Servers#await} with a timeout of one minute. */
   static void awaitUntil(String what, BooleanSupplier condition) {
     Servers.await(LIMIT, what, condition);
   }

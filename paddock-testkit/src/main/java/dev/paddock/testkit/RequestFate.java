@@ -33,7 +33,7 @@ public record RequestFate(
 
   /** What the client sees of a request. */
   public enum Answer {
-    /** The reply. */
+    /** The client receives the server's reply. */
     REPLY,
     /** No reply and no error. */
     NONE,

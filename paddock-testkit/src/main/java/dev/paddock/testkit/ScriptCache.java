@@ -93,7 +93,7 @@ final class ScriptCache {
     return known;
   }
 
-  /** The text of a script that a client sends whole, whether or not it can be compiled. */
+  /** Returns the source of a script sent with EVAL, even if it does not compile. */
   static String text(byte[] script) {
     Script known = COMPILED.get(new ScriptBytes(script));
     return known == null ? new String(script, UTF_8) : known.text;
@@ -105,7 +105,7 @@ final class ScriptCache {
     return compiled == null ? script.clone() : compiled.bytes;
   }
 
-  /** A script as the server keeps it. */
+  /** A compiled script, with its source and SHA-1. */
   static final class Script {
     private final byte[] bytes;
     private final String sha1;

@@ -224,8 +224,7 @@ public final class SentinelGroup implements AutoCloseable {
    * @throws IllegalStateException if that takes more than a minute
    */
   public void awaitSync() {
-    // Who is primary is asked each time: on a machine that stands still there may be another
-    // failover meanwhile.
+    // Look up the primary on every poll, because a stalled machine can cause another failover.
     ReplicationInfo.awaitUntil(
         "the replicas to be in sync",
         () -> {

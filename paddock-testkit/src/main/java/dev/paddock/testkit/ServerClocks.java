@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  * @since 0.1.0
  */
 public final class ServerClocks {
-  /** Adds what a file of eight bytes says, in milliseconds, to the wall clock of a program. */
+  /** A C library that shifts the wall clock by a 64-bit millisecond offset, read from a file. */
   private static final String LIBRARY =
       """
       #define _GNU_SOURCE
@@ -76,7 +76,7 @@ public final class ServerClocks {
       }
       """;
 
-  /** Finds the port among the arguments; a server that is started again finds its file again. */
+  /** A shell script that preloads the library. Each port's offset file survives a restart. */
   private static final String WRAPPER =
       """
       #!/bin/sh
@@ -182,7 +182,7 @@ public final class ServerClocks {
    * @param ahead how far the clock is ahead of the real time; negative if it is behind
    */
   public void set(int port, Duration ahead) {
-    // In place: a file that is cut short would kill the server that has it mapped.
+    // Write in place, because truncating the file would crash the server that has it mapped.
     try (RandomAccessFile bytes =
         new RandomAccessFile(folder.resolve(Integer.toString(port)).toFile(), "rw")) {
       bytes.write(

@@ -83,7 +83,7 @@ public enum ServerRelease {
     };
   }
 
-  /** The build unpacks it from a library that must not be on the class path. */
+  /** Finds Redis 6.2, which the build unpacks from a jar that must stay off the class path. */
   private static Path unpacked() {
     String os =
         System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("mac") ? "darwin" : "linux";
@@ -108,7 +108,7 @@ public enum ServerRelease {
     return abort("no redis-server 6.2 for " + os + " on " + arch);
   }
 
-  /** The continuous integration brings them, where it can. */
+  /** Finds a server that was installed separately, or skips the test if it is missing. */
   private static Path brought(String name) {
     String folder = System.getenv("PADDOCK_SERVERS");
     Path file = Path.of(folder == null ? "target/servers" : folder, name).toAbsolutePath();

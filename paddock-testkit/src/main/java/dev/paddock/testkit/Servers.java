@@ -10,21 +10,18 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Waits for what several servers come to by themselves. */
+/** Waits for real servers to reach a state, such as the end of a failover. */
 final class Servers {
   private static final long POLL_MILLIS = 20;
 
   private Servers() {}
 
   /**
-   * Waits until something holds. A server that can't be asked now, because it was just killed or is
-   * still loading, is asked again.
+   * Polls a condition until it holds. A failed command counts as false, because its server may just
+   * have been killed or may still be loading.
    *
-   * @param limit how long to wait
-   * @param what is waited for, for the message
-   * @param condition may fail as a command to a server does, which counts as false
-   * @throws IllegalStateException if it does not hold within the limit, or the thread is
-   *     interrupted
+   * @param what describes the condition in the failure message
+   * @throws IllegalStateException on timeout, or if the thread is interrupted
    */
   static void await(Duration limit, String what, BooleanSupplier condition) {
     long start = System.nanoTime();

@@ -51,7 +51,7 @@ public final class VirtualEnvironment implements Environment {
   /** 2026-01-01T00:00:00Z, an arbitrary start. */
   private static final long WALL_START_MILLIS = 1_767_225_600_000L;
 
-  /** So many steps at one moment of virtual time are a loop that would never end. */
+  /** The number of steps without time passing after which the work counts as an endless loop. */
   private static final int STEPS_WITHOUT_TIME_MAX = 1_000_000;
 
   private static final int LISTED_MAX = 20;
@@ -63,7 +63,7 @@ public final class VirtualEnvironment implements Environment {
   private final Condition submitted = lock.newCondition();
   private final Executor executor = this::submit;
 
-  // Under the lock, all of them.
+  // The following fields are guarded by the lock.
   private final SplittableRandom random;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final TreeSet<Scheduled> timers = new TreeSet<>();
@@ -80,7 +80,7 @@ public final class VirtualEnvironment implements Environment {
   public VirtualEnvironment(long seed) {
     this.seed = seed;
     this.random = new SplittableRandom(seed);
-    // Any origin, so that code which compares readings instead of differences is found out.
+    // A random origin exposes code that compares nanoTime values instead of their differences.
     this.nanoOrigin = random.nextLong();
   }
 
@@ -365,7 +365,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  /** Runs what is ready until nothing is or the condition holds; tells whether it holds. */
+  /** Runs ready work until none is left or the condition holds, and returns whether it holds. */
   private boolean drain(BooleanSupplier condition) {
     for (int steps = 0; steps < STEPS_WITHOUT_TIME_MAX; steps++) {
       if (condition.getAsBoolean()) {
@@ -449,7 +449,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  /** Ordered by time, then by the order of scheduling, which is unique. */
+  /** A pending timer. Timers are ordered by due time, and then by when they were scheduled. */
   private record Scheduled(long dueNanos, long number, Runnable task)
       implements Comparable<Scheduled> {
     @Override

@@ -20,8 +20,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another JVM on this one's class path, which exchanges lines on its standard input and output. It
- * can be killed, paused and resumed. This class is thread-safe, except that one thread has to call
+ * A child JVM with the same class path, which communicates in lines on its standard streams. It can
+ * be killed, paused and resumed. This class is thread-safe, except that one thread has to call
  * {@link #pause()} and {@link #resume()} in turn.
  */
 @NullMarked
@@ -30,13 +30,13 @@ public final class ChildJvm {
 
   /** Receives the standard output of a process, on one thread. */
   public interface Listener {
-    /** The process has printed a line. */
+    /** Called for each line that the process prints. */
     void line(String line);
 
-    /** The output can't be read, or {@link #line} has thrown. No more lines follow. */
+    /** Called if reading fails or {@link #line} throws. No more lines follow. */
     void garbled(String message);
 
-    /** The process has ended unexpectedly. */
+    /** Called when the process ends unexpectedly. */
     void gone();
   }
 
@@ -77,9 +77,9 @@ public final class ChildJvm {
   }
 
   /**
-   * Copies its standard error in the background.
+   * Copies the child's standard error to {@code target} in the background.
    *
-   * @param stop is asked before each burst of lines, and ends the copying if it returns true
+   * @param stop checked before each burst of lines; copying ends if it returns true
    */
   public void forwardErrors(PrintStream target, BooleanSupplier stop) {
     inBackground(name + " errors", () -> copyErrors(target, stop));
@@ -123,41 +123,31 @@ public final class ChildJvm {
     }
   }
 
-  /** Returns its process id. */
   public long pid() {
     return process.pid();
   }
 
-  /** Returns whether it is running or paused. */
+  /** Returns whether the process exists, even if it is paused. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** Writes a line to its standard input. */
+  /** Writes a line to the child's standard input. */
   public void say(String line) throws IOException {
     input.write(line);
     input.newLine();
     input.flush();
   }
 
-  /**
-   * Kills it, as the machine's out-of-memory killer would (SIGKILL).
-   *
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Kills the process (SIGKILL) and waits for it to exit. */
   public void kill() throws InterruptedException {
     expectedToEnd.set(true);
     process.destroyForcibly().waitFor();
   }
 
-  /**
-   * Stops it, as a long garbage collection or a moved virtual machine would (SIGSTOP).
-   *
-   * @throws IOException if that can't be done
-   */
+  /** Suspends the process (SIGSTOP), to simulate a long GC pause or a VM migration. */
   public void pause() throws IOException {
-    // The helper goes on when its input ends, so also when this process dies: a stopped process
-    // could not notice that itself.
+    // The shell sends SIGCONT when its input ends, so the child also resumes if this JVM dies.
     Process helper =
         new ProcessBuilder(
                 "/bin/sh",
@@ -174,12 +164,7 @@ public final class ChildJvm {
     }
   }
 
-  /**
-   * Lets it go on after {@link #pause()} (SIGCONT).
-   *
-   * @throws IOException if that can't be done
-   * @throws InterruptedException if the thread was interrupted
-   */
+  /** Resumes the process after {@link #pause()} (SIGCONT). */
   public void resume() throws IOException, InterruptedException {
     Process helper = pause;
     if (helper != null) {
@@ -189,11 +174,7 @@ public final class ChildJvm {
     }
   }
 
-  /**
-   * Asks it to end.
-   *
-   * @param farewell the last line of its input
-   */
+  /** Asks the process to exit, by sending a last line and closing its input. */
   public void sayGoodbye(String farewell) {
     expectedToEnd.set(true);
     try {
@@ -210,7 +191,7 @@ public final class ChildJvm {
     }
   }
 
-  /** Waits for its end, and kills it if that takes too long. */
+  /** Waits for the process to exit, and kills it after five seconds. */
   public void awaitEnd() {
     try {
       if (!process.waitFor(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
@@ -222,7 +203,7 @@ public final class ChildJvm {
     }
   }
 
-  /** Ends it without delay. */
+  /** Kills the process without waiting for it to exit. */
   public void destroy() {
     expectedToEnd.set(true);
     process.destroyForcibly();

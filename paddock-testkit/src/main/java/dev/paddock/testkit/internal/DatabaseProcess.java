@@ -26,8 +26,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An installed database server or pooler on a free loopback port, with a folder of its own. The
- * factories skip the calling suite if the program is missing, unless a variable names it.
+ * Runs an installed database or connection pooler on a free loopback port, in a temporary
+ * directory. If the program is missing, the factory methods skip the calling test, unless an
+ * environment variable gave its path.
  */
 @NullMarked
 public final class DatabaseProcess {
@@ -77,8 +78,8 @@ public final class DatabaseProcess {
   }
 
   /**
-   * PgBouncer in transaction mode. Its databases {@code postgres} and {@code single} both lead to
-   * {@code postgres}, the second over a single server session.
+   * Starts PgBouncer in transaction mode. Its databases {@code postgres} and {@code single} both
+   * map to {@code postgres}, and {@code single} has only one server connection.
    */
   public static DatabaseProcess pgBouncer(int postgresPort)
       throws IOException, InterruptedException {
@@ -190,7 +191,7 @@ public final class DatabaseProcess {
     return url;
   }
 
-  /** The data is of no further use, so the server gets no time to save it. */
+  /** Kills the server and deletes its data. */
   public void stop() throws IOException, InterruptedException {
     process().destroyForcibly().waitFor();
     try (Stream<Path> files = Files.walk(folder)) {

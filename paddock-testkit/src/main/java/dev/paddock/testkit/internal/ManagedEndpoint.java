@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 /** A loopback proxy that imitates the endpoint of a managed service in front of a real server. */
 @NullMarked
 public final class ManagedEndpoint implements AutoCloseable {
-  /** As a rewritten command, closes the connection instead. */
+  /** Return this from {@link #commands} to close the connection. */
   public static final List<String> HANG_UP = List.of("HANG UP");
 
   private final ServerSocket listener = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
   private final List<Session> sessions = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
-  /** Where new connections go, as with a DNS name that follows the primary. */
+  /** The server port for new connections. Changing it simulates a failover through DNS. */
   public volatile int backend;
 
   /** Rewrites commands. An empty result drops the command. */

@@ -34,10 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What every Redis client does with commands when connections break or the server hangs. Each
- * client's module extends it, because its transport is package-private.
- *
- * @param <T> the client's transport
+ * Tests how a Redis client handles broken connections and a hung server. Each client's module
+ * extends this class, because its transport is package-private.
  */
 @NullMarked
 @Timeout(120)
@@ -125,7 +123,7 @@ public abstract class TransportFaultsSuite<T extends RedisTransport> {
     assertThat(reply).isNotDone();
     proxy.healByCut();
 
-    // Which is why every script must bear being executed twice.
+    // The script ran twice, which is why all of Paddock's scripts must be idempotent.
     assertThat(text(get(reply).get(0))).isEqualTo("2");
   }
 

@@ -23,7 +23,7 @@ public final class Transports {
   /** Timeouts that a slow machine does not reach. */
   public static final StoreOptions OPTIONS = new StoreOptions(LIMIT, LIMIT);
 
-  /** For tests in which the command timeout has to pass. */
+  /** A short command timeout, for tests that wait for it to expire. */
   public static final StoreOptions IMPATIENT = new StoreOptions(LIMIT, Duration.ofSeconds(1));
 
   private Transports() {}

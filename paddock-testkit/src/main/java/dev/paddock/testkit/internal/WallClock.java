@@ -7,11 +7,11 @@ package dev.paddock.testkit.internal;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
-/** The clock that the processes of one machine share. */
+/** The wall clock in microseconds, for comparing times between processes on one machine. */
 public final class WallClock {
   private WallClock() {}
 
-  /** Reads the clock: microseconds since 1970. */
+  /** Returns the microseconds since the epoch. */
   public static long micros() {
     Instant now = Instant.now();
     return TimeUnit.SECONDS.toMicros(now.getEpochSecond())

@@ -11,7 +11,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 
-/** What the page asks for. */
+/** Serves the rankings that the web page displays. */
 @RestController
 class BoardController {
   private final TrendingPosts trending;
@@ -48,12 +48,11 @@ class BoardController {
   /**
    * A board, and where it came from.
    *
-   * @param instance that answered
-   * @param ageMillis since the database was asked
-   * @param stale whether the board is older than Spring's TTL, which needs a longer {@code
-   *     paddock.caches.trending.time-to-live}
+   * @param instance the instance that served the request
+   * @param ageMillis the time since the board's query started
+   * @param stale whether the board is older than Spring's TTL, which is possible only with a longer
+   *     {@code paddock.caches.trending.time-to-live}
    * @param ranQuery whether this request computed the board
-   * @param board as it was computed
    */
   record Answer(String instance, long ageMillis, boolean stale, boolean ranQuery, Board board) {}
 }

@@ -8,15 +8,10 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.cache.annotation.EnableCaching;
 
-/** Starts an instance. */
+/** The entry point of the example application. */
 @SpringBootApplication
 @EnableCaching
 public class TrendingApplication {
-  /**
-   * Runs it.
-   *
-   * @param options properties, as Spring Boot takes them
-   */
   public static void main(String[] options) {
     SpringApplication.run(TrendingApplication.class, options);
   }

@@ -14,7 +14,7 @@ import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 
-/** Ranks posts by votes, of which old ones count less. */
+/** Ranks posts by their votes, giving older votes less weight. */
 @Service
 public class TrendingPosts {
   private static final String RANKING =
@@ -38,23 +38,13 @@ public class TrendingPosts {
     this.instance = instance;
   }
 
-  /**
-   * Returns the board of a topic.
-   *
-   * @param topic one of the topics, or {@code all}
-   * @return the board, computed now or a while ago
-   */
+  /** Returns the ten top posts of a topic, or of every topic for {@code all}. */
   @Cacheable("trending")
   public Board of(String topic) {
     return rank(topic, 0);
   }
 
-  /**
-   * Returns a page of the board of all topics.
-   *
-   * @param page counted from 0
-   * @return its ten posts, computed now or a while ago
-   */
+  /** Returns one page of ten posts from the overall ranking. The first page is 0. */
   @Cacheable(cacheNames = "trending", key = "'page/' + #p0")
   public Board page(int page) {
     return rank("all", 10L * page);

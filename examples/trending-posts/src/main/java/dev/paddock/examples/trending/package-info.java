@@ -1,4 +1,4 @@
-/** A board of the posts that people vote for now. */
+/** An example application that ranks trending posts and caches the rankings. */
 @NullMarked
 package dev.paddock.examples.trending;
 
