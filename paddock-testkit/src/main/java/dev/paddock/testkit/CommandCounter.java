@@ -120,10 +120,10 @@ public final class CommandCounter implements AutoCloseable {
       long left = TimeUnit.SECONDS.toNanos(SYNC_SECONDS_MAX);
       while (marksSeen < mine) {
         if (failure != null) {
-          throw new IllegalStateException("the monitor was lost", failure);
+          throw new IllegalStateException("the MONITOR connection was lost", failure);
         }
         if (left <= 0) {
-          throw new IllegalStateException("the monitor does not catch up");
+          throw new IllegalStateException("timed out waiting for MONITOR to catch up");
         }
         left = changed.awaitNanos(left);
       }

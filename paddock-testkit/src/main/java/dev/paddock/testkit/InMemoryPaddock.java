@@ -143,7 +143,7 @@ public final class InMemoryPaddock implements AutoCloseable {
    */
   public VirtualEnvironment environment() {
     if (environment == null) {
-      throw new IllegalStateException("this runs on real time; make one with virtual(seed)");
+      throw new IllegalStateException("this instance runs in real time; use virtual(seed)");
     }
     return environment;
   }

@@ -29,7 +29,7 @@ final class RealTime {
       // Rethrow as the CompletionException that the harness documents.
       return future.join();
     } catch (TimeoutException e) {
-      throw new AssertionError("waited " + LIMIT + " in vain for a stage to complete", e);
+      throw new AssertionError("timed out after " + LIMIT + " waiting for a stage to complete", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted while waiting for a stage to complete", e);
@@ -40,7 +40,7 @@ final class RealTime {
     long start = System.nanoTime();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - start > LIMIT.toNanos()) {
-        throw new AssertionError("waited " + LIMIT + " in vain for " + what);
+        throw new AssertionError("timed out after " + LIMIT + " waiting for " + what);
       }
       try {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

@@ -158,7 +158,7 @@ public final class RedisClusterProcess implements AutoCloseable {
    * @throws IllegalStateException if that takes more than two minutes
    */
   public void awaitStable() {
-    await("the cluster to be well", this::isStable);
+    await("the cluster to become stable", this::isStable);
   }
 
   private boolean isStable() {
@@ -218,7 +218,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     List<RedisServerProcess> running =
         nodes.stream().filter(RedisServerProcess::isRunning).collect(Collectors.toList());
     if (running.isEmpty()) {
-      throw new IllegalStateException("no node of the cluster runs");
+      throw new IllegalStateException("no cluster node is running");
     }
     return running;
   }

@@ -132,7 +132,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
       case ':' -> number(rest);
       case '$' -> bulk(number(rest));
       case '*' -> array(number(rest));
-      default -> throw new IOException("no reply begins with " + (int) line.charAt(0));
+      default -> throw new IOException("unknown reply type " + (int) line.charAt(0));
     };
   }
 
@@ -181,7 +181,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
       }
       if (c == '\r') {
         if (in.read() != '\n') {
-          throw new IOException("a line of a reply ends oddly");
+          throw new IOException("a reply line does not end with CRLF");
         }
         return line.toString(UTF_8);
       }

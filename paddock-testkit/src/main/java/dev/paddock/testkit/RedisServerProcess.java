@@ -182,9 +182,9 @@ public final class RedisServerProcess implements AutoCloseable {
           "no bundled redis-server for this machine; set " + PROPERTY + " to the path of one", e);
     } catch (IOException | RuntimeException e) {
       throw new IllegalStateException(
-          "the bundled redis-server can't be put into the folder for temporary files, "
+          "the bundled redis-server cannot be extracted to the temporary directory, "
               + System.getProperty("java.io.tmpdir")
-              + "; set java.io.tmpdir to another, or "
+              + "; change java.io.tmpdir, or set "
               + PROPERTY
               + " to the path of a redis-server",
           e);
@@ -276,7 +276,7 @@ public final class RedisServerProcess implements AutoCloseable {
     long start = System.nanoTime();
     while (Files.exists(state) && !isStopped(state)) {
       if (System.nanoTime() - start > READY_NANOS_MAX) {
-        throw new IllegalStateException("process " + pid() + " does not stop");
+        throw new IllegalStateException("process " + pid() + " did not pause");
       }
       pauseBriefly();
     }
@@ -328,7 +328,7 @@ public final class RedisServerProcess implements AutoCloseable {
       // Lingering connections may keep the port in use for a moment.
       for (int attempt = 1; !launch(port); attempt++) {
         if (attempt == STARTS_MAX) {
-          throw failure("it did not come up again on port " + port);
+          throw failure("failed to restart on port " + port);
         }
       }
     } finally {
@@ -367,7 +367,7 @@ public final class RedisServerProcess implements AutoCloseable {
           return;
         }
       }
-      throw failure("it did not come up");
+      throw failure("failed to start");
     } finally {
       lock.unlock();
     }
@@ -403,7 +403,7 @@ public final class RedisServerProcess implements AutoCloseable {
       }
       if (System.nanoTime() - start > READY_NANOS_MAX) {
         end(false);
-        throw failure("it runs but does not answer");
+        throw failure("started but does not respond");
       }
       pauseBriefly();
     }
@@ -479,7 +479,7 @@ public final class RedisServerProcess implements AutoCloseable {
       }
       running.destroyForcibly();
       if (!waitFor(running)) {
-        throw new IllegalStateException("process " + running.pid() + " does not end");
+        throw new IllegalStateException("process " + running.pid() + " did not exit");
       }
     } finally {
       lock.unlock();

@@ -82,7 +82,7 @@ public record RequestFate(
     }
     if (executed ? answer == Answer.FAILURE : answer == Answer.REPLY || repeatedAfter != null) {
       throw new IllegalArgumentException(
-          "executed=" + executed + " does not go with " + answer + ", repeated " + repeatedAfter);
+          "executed=" + executed + " conflicts with " + answer + ", repeated " + repeatedAfter);
     }
   }
 

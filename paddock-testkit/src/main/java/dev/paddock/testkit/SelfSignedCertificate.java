@@ -57,7 +57,7 @@ public final class SelfSignedCertificate {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("what keytool has made can't be read", e);
+      throw new IllegalStateException("cannot read the key store that keytool generated", e);
     }
     return made;
   }

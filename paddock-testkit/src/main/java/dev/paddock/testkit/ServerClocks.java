@@ -114,7 +114,7 @@ public final class ServerClocks {
    */
   public static ServerClocks in(Path folder) {
     if (!System.getProperty("os.name").equals("Linux")) {
-      throw new IllegalStateException("a server's clock is moved by LD_PRELOAD, on Linux only");
+      throw new IllegalStateException("shifting a server's clock requires Linux");
     }
     try {
       Path source = Files.writeString(folder.resolve("skew.c"), LIBRARY, UTF_8);

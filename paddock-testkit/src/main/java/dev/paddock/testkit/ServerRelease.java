@@ -119,6 +119,6 @@ public enum ServerRelease {
                 + name
                 + " in "
                 + file.getParent()
-                + ": \".ci/other-servers FOLDER\" brings it, PADDOCK_SERVERS names the folder");
+                + ": \".ci/other-servers FOLDER\" installs it; set PADDOCK_SERVERS to FOLDER");
   }
 }

@@ -28,7 +28,7 @@ final class Servers {
     while (!holds(condition)) {
       if (System.nanoTime() - start > limit.toNanos()) {
         throw new IllegalStateException(
-            "waited " + limit.toSeconds() + " seconds in vain for " + what);
+            "timed out after " + limit.toSeconds() + " seconds waiting for " + what);
       }
       try {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

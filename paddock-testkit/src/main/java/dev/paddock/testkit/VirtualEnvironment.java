@@ -244,7 +244,7 @@ public final class VirtualEnvironment implements Environment {
    */
   public void advance(Duration by) {
     if (by.isNegative()) {
-      throw new IllegalArgumentException("time can't go back, by is " + by);
+      throw new IllegalArgumentException("the duration must not be negative, but is " + by);
     }
     beginDriving();
     try {
@@ -277,7 +277,7 @@ public final class VirtualEnvironment implements Environment {
           return;
         }
       } while (moveToNextTimer(end));
-      throw new AssertionError("the condition did not come true within " + max + ": " + this);
+      throw new AssertionError("the condition was not met within " + max + ": " + this);
     } finally {
       endDriving();
     }
@@ -313,7 +313,7 @@ public final class VirtualEnvironment implements Environment {
       while (!drain(condition)) {
         if (System.nanoTime() - start > realMax.toNanos()) {
           throw new AssertionError(
-              "the condition did not come true within " + realMax + " of real time: " + this);
+              "the condition was not met within " + realMax + " of real time: " + this);
         }
         awaitSubmission();
       }
@@ -378,7 +378,7 @@ public final class VirtualEnvironment implements Environment {
       next.run();
     }
     throw new AssertionError(
-        STEPS_WITHOUT_TIME_MAX + " steps without time going on, this does not end: " + this);
+        STEPS_WITHOUT_TIME_MAX + " steps without time passing; probably an endless loop: " + this);
   }
 
   private @Nullable Runnable pollReady() {

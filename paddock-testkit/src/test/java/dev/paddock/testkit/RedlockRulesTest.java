@@ -130,7 +130,7 @@ final class RedlockRulesTest {
     } catch (CompletionException e) {
       return requireNonNull(e.getCause());
     }
-    throw new AssertionError("it did not fail");
+    throw new AssertionError("expected a failure");
   }
 
   private void release(LeaseStore store, String owner) {

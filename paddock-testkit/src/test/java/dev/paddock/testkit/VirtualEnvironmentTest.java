@@ -162,7 +162,7 @@ final class VirtualEnvironmentTest {
     env.executor().execute(again[0]);
     assertThatThrownBy(env::run)
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("does not end");
+        .hasMessageContaining("an endless loop");
   }
 
   @Test

@@ -43,6 +43,6 @@ abstract class VirtualLeaseHarness implements LeaseStoreHarness {
       }
       environment.advance(Duration.ofMillis(10));
     }
-    throw new AssertionError("waited in vain for " + what);
+    throw new AssertionError("timed out waiting for " + what);
   }
 }

@@ -44,7 +44,7 @@ public final class Transports {
     CompletableFuture<Throwable> failed = new CompletableFuture<>();
     stage.whenComplete(
         (value, thrown) ->
-            failed.complete(thrown == null ? new AssertionError("it did not fail") : thrown));
+            failed.complete(thrown == null ? new AssertionError("expected a failure") : thrown));
     return get(failed);
   }
 

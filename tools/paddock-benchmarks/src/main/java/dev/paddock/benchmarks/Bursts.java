@@ -71,7 +71,7 @@ final class Bursts {
     }
     for (CompletableFuture<byte @Nullable []> read : reads) {
       if (!Arrays.equals(read.join(), value)) {
-        throw new IllegalStateException("not the value that was stored");
+        throw new IllegalStateException("a read did not return the stored value");
       }
     }
     return new Report.BurstRead(System.nanoTime() - start, loads.get());

@@ -421,7 +421,7 @@ final class GivenServer implements AutoCloseable {
         "SET NX PX again after 20 to 80 ms, script to release",
         counterIsOurs
             ? ""
-            : "the counter " + counter + " was there before, is newer now, and stays");
+            : "the counter " + counter + " already existed; it was incremented and kept");
   }
 
   /** Lets the other thread start waiting. The delay is random so as not to align with its polls. */
@@ -469,7 +469,7 @@ final class GivenServer implements AutoCloseable {
         return name;
       }
     }
-    throw new IllegalStateException("a fenced write names no fence");
+    throw new IllegalStateException("a fenced write has no fence key");
   }
 
   private void removeKeys() {
@@ -499,7 +499,7 @@ final class GivenServer implements AutoCloseable {
       removeKeys();
     } catch (RedisException e) {
       say(
-          "The keys of this run were not removed; all but a counter end within two minutes: "
+          "The keys of this run were not removed; all but a counter expire within two minutes: "
               + reason(e));
     } finally {
       connection.close();

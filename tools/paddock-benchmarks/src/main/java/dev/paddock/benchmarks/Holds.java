@@ -27,10 +27,12 @@ final class Holds {
       Hold before = inOrder.get(i - 1);
       Hold hold = inOrder.get(i);
       if (hold.beganMicros() < before.endedMicros()) {
-        throw new BenchmarkException("two held the lease at once: " + before + ", " + hold, null);
+        throw new BenchmarkException(
+            "two threads held the lock at once: " + before + ", " + hold, null);
       }
       if (hold.token() != 0 && hold.token() <= before.token()) {
-        throw new BenchmarkException("a token did not grow: " + before + ", " + hold, null);
+        throw new BenchmarkException(
+            "a fencing token did not increase: " + before + ", " + hold, null);
       }
     }
   }

@@ -82,7 +82,7 @@ final class JetCacheReader implements StoringReader, InvalidatingReader {
   @Override
   public void store(String key, byte[] value) {
     if (!cache.PUT(key, value).isSuccess()) {
-      throw new IllegalStateException("JetCache did not store");
+      throw new IllegalStateException("JetCache did not store the value");
     }
   }
 

@@ -181,14 +181,14 @@ final class Outages {
       phase = "after";
       while (!isStored("c:after0")) {
         if (System.nanoTime() - backNanos > TimeUnit.MINUTES.toNanos(1)) {
-          throw new BenchmarkException("a minute after the outage nothing is stored", null);
+          throw new BenchmarkException("nothing was stored in the minute after the outage", null);
         }
         TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
       }
       double back = (System.nanoTime() - backNanos) / 1e6;
       stop.set(true);
       if (!done.await(1, TimeUnit.MINUTES)) {
-        throw new BenchmarkException("callers did not come back from the outage", null);
+        throw new BenchmarkException("callers are still blocked after the outage", null);
       }
       double[] times = millis.stream().mapToDouble(Double::doubleValue).toArray();
       double[] values = {

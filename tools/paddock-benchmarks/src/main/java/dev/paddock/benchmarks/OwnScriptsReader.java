@@ -60,7 +60,7 @@ final class OwnScriptsReader extends ScriptsReader {
             PLAIN_CHANNELS);
     String[] answer = new String(granted, UTF_8).split(" ", 6);
     if (!answer[0].equals("GRANTED")) {
-      throw new BenchmarkException("somebody else has " + name, null);
+      throw new BenchmarkException("another caller has claimed " + name, null);
     }
     // The lease is identified by its owner, and by the epoch and sequence number from Redis.
     byte[] held = LuaScript.bytes(owner.substring(0, 33) + answer[3] + " " + answer[4]);

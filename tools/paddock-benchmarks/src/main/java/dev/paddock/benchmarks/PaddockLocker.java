@@ -29,7 +29,7 @@ final class PaddockLocker implements Locker {
     Lease lease =
         leases
             .tryAcquire(name, OPTIONS)
-            .orElseThrow(() -> new IllegalStateException("no lease in a minute"));
+            .orElseThrow(() -> new IllegalStateException("timed out waiting for the lock"));
     return new Held() {
       @Override
       public long token() {

@@ -114,7 +114,7 @@ final class Quorum implements AutoCloseable {
     Lease lease =
         leases
             .tryAcquire(NAME, OPTIONS)
-            .orElseThrow(() -> new IllegalStateException("a lease that nobody else wants is held"));
+            .orElseThrow(() -> new IllegalStateException("could not acquire an uncontended lock"));
     long nanos = System.nanoTime() - start;
     LeaseOutcome outcome = lease.release();
     if (outcome != LeaseOutcome.RELEASED) {
@@ -131,7 +131,7 @@ final class Quorum implements AutoCloseable {
     List<Long> votes = all(redis -> redis.evalsha(bareVote, ScriptOutputType.INTEGER, keys, args));
     long nanos = System.nanoTime() - start;
     if (votes.contains(0L)) {
-      throw new IllegalStateException("a lock that nobody else wants is held");
+      throw new IllegalStateException("could not acquire an uncontended lock");
     }
     all(redis -> redis.del(BARE_KEY));
     return nanos;
@@ -169,7 +169,7 @@ final class Quorum implements AutoCloseable {
   private static byte[] answer(List<byte[]> reply, String expected) {
     String status = new String(reply.get(0), StandardCharsets.US_ASCII);
     if (!status.equals(expected)) {
-      throw new IllegalStateException("a vote by hand was answered " + status);
+      throw new IllegalStateException("a Redlock script returned " + status);
     }
     return reply.get(2);
   }

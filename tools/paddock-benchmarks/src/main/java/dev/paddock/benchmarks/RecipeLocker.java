@@ -54,7 +54,7 @@ final class RecipeLocker implements Locker {
       public void release() {
         Long deleted = redis.evalsha(release, ScriptOutputType.INTEGER, new byte[][] {key}, owner);
         if (deleted != 1) {
-          throw new IllegalStateException("a lock was gone before it was released");
+          throw new IllegalStateException("a lock was lost before its release");
         }
       }
     };

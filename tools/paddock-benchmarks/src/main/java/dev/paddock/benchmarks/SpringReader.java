@@ -44,7 +44,7 @@ final class SpringReader implements StoringReader, InvalidatingReader {
     manager.afterPropertiesSet();
     Cache made = manager.getCache(locking ? "spring-locking" : "spring");
     if (made == null) {
-      throw new IllegalStateException("Spring made no cache");
+      throw new IllegalStateException("the cache manager returned no cache");
     }
     cache = made;
   }

@@ -42,7 +42,7 @@ final class StepsReader extends ScriptsReader {
             LuaScript.bytes(LuaScript.LEASE_MILLIS),
             CLAIM_PADDING);
     if (!new String(claimed.get(0), UTF_8).equals("GRANTED")) {
-      throw new BenchmarkException("somebody else has " + name, null);
+      throw new BenchmarkException("another caller has claimed " + name, null);
     }
     byte[] loaded = source.load();
     byte[] stored = behindHeader(loaded);

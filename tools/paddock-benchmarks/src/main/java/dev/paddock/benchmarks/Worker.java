@@ -157,7 +157,7 @@ final class Worker implements AutoCloseable {
       } else if (order instanceof Order.Majority majority) {
         return majority(majority);
       }
-      throw new IllegalArgumentException("no such order: " + order);
+      throw new IllegalArgumentException("unknown request: " + order);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return new Report.Failed("interrupted");
@@ -187,7 +187,7 @@ final class Worker implements AutoCloseable {
     }
     Reader.Source none =
         () -> {
-          throw new IllegalStateException("a value that was stored is gone");
+          throw new IllegalStateException("a stored value is missing");
         };
     CountDownLatch go = new CountDownLatch(1);
     AtomicBoolean over = new AtomicBoolean();
@@ -205,7 +205,7 @@ final class Worker implements AutoCloseable {
             do {
               byte[] value = reader.read(key, none);
               if (value == null || value.length != VALUE_BYTES) {
-                throw new IllegalStateException("not the value that was stored");
+                throw new IllegalStateException("a read did not return the stored value");
               }
               count++;
             } while (!over.get());
@@ -337,7 +337,7 @@ final class Worker implements AutoCloseable {
             byte[] value = reader.read(order.key(), source);
             answers[mine] = WallClock.micros();
             if (value == null || value.length != VALUE_BYTES) {
-              throw new IllegalStateException("not the value that was loaded");
+              throw new IllegalStateException("a read did not return the loaded value");
             }
             return null;
           });

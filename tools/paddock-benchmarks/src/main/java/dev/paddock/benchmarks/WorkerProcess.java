@@ -31,7 +31,7 @@ final class WorkerProcess implements AutoCloseable {
 
               @Override
               public void garbled(String message) {
-                reports.add(new Report.Failed("its reports can't be read: " + message));
+                reports.add(new Report.Failed("unreadable reply: " + message));
               }
 
               @Override

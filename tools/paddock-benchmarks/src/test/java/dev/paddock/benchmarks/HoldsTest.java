@@ -37,7 +37,7 @@ final class HoldsTest {
   @Test
   void holds_whoseTokensDoNotGrow_areRefused() {
     List<Hold> two = List.of(new Hold(0, 0, 100, 2), new Hold(0, 101, 150, 2));
-    assertThatThrownBy(() -> new Holds(two)).hasMessageContaining("did not grow");
+    assertThatThrownBy(() -> new Holds(two)).hasMessageContaining("did not increase");
   }
 
   @Test
