@@ -45,7 +45,7 @@ final class AnnotatedReader implements StoringReader {
     }
 
     @Cacheable(cacheNames = CACHE, key = "#p0")
-    public byte[] findToo(String key, Source source) {
+    public byte[] findViaSecondMethod(String key, Source source) {
       return source.load();
     }
 
@@ -131,8 +131,8 @@ final class AnnotatedReader implements StoringReader {
   }
 
   /** Reads the same keys as {@link #read}, through a second method. */
-  byte[] readToo(String key, Source source) {
-    return service.findToo(key, source);
+  byte[] readViaSecondMethod(String key, Source source) {
+    return service.findViaSecondMethod(key, source);
   }
 
   /** Runs the source, but returns null, which is not cached. */

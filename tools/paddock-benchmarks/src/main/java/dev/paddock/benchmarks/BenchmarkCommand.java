@@ -126,10 +126,10 @@ public final class BenchmarkCommand implements Callable<Integer> {
             .setUsageHelpAutoWidth(false)
             .setUsageHelpWidth(100)
             .setExpandAtFiles(false)
-            .setParameterExceptionHandler(BenchmarkCommand::refuse);
+            .setParameterExceptionHandler(BenchmarkCommand::handleUsageError);
     List<String> footer = new ArrayList<>(List.of("", "Benchmarks:"));
-    for (Figure figure : Figure.values()) {
-      footer.add(String.format("  %-14s %s", figure.title(), figure.summary()));
+    for (Benchmark benchmark : Benchmark.values()) {
+      footer.add(String.format("  %-14s %s", benchmark.title(), benchmark.summary()));
     }
     footer.addAll(Arrays.asList(line.getCommandSpec().usageMessage().footer()));
     line.getCommandSpec().usageMessage().footer(footer.toArray(String[]::new));
@@ -137,7 +137,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
   }
 
   /** Describes a usage error without echoing any argument that may contain a password. */
-  private static String mistake(ParameterException e, String[] args) {
+  private static String describeUsageError(ParameterException e, String[] args) {
     if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
       String first = unmatched.getUnmatched().get(0);
       return (first.startsWith("-")
@@ -156,9 +156,9 @@ public final class BenchmarkCommand implements Callable<Integer> {
     return repeats ? "misplaced argument (not shown: it may hold a password)" : text;
   }
 
-  private static int refuse(ParameterException e, String[] args) {
+  private static int handleUsageError(ParameterException e, String[] args) {
     PrintWriter err = e.getCommandLine().getErr();
-    err.println(mistake(e, args));
+    err.println(describeUsageError(e, args));
     err.println("See ./paddock benchmark --help");
     return e.getCommandLine().getCommandSpec().exitCodeOnInvalidInput();
   }
@@ -167,27 +167,28 @@ public final class BenchmarkCommand implements Callable<Integer> {
   public Integer call() {
     if (publish != null) {
       if (Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().size() > 1) {
-        throw wrong("--publish cannot be combined with other options");
+        throw usageError("--publish cannot be combined with other options");
       }
       return Publication.publish(publish, Path.of("docs"), System.err);
     }
     if (samples < 1 || samples > 100) {
-      throw wrong("--samples must be between 1 and 100");
+      throw usageError("--samples must be between 1 and 100");
     }
-    String given = redis;
-    if (given != null) {
+    String redisUri = redis;
+    if (redisUri != null) {
       if (!only.isEmpty() || check || samples != 1) {
-        throw wrong("--redis cannot be combined with --only, --check or --samples");
+        throw usageError("--redis cannot be combined with --only, --check or --samples");
       }
       String password = System.getenv(PASSWORD_VARIABLE);
-      return runOn(given, password, quick ? 40 : 400, json, plot, System.out, System.err);
+      return runOnUserServer(
+          redisUri, password, quick ? 40 : 400, json, plot, System.out, System.err);
     }
     if (plot != null) {
-      throw wrong("--plot requires --redis");
+      throw usageError("--plot requires --redis");
     }
     return run(
         quick ? Scale.quickRun(samples) : Scale.fullRun(samples),
-        figures(),
+        benchmarks(),
         "./paddock benchmark" + arguments(),
         json,
         check,
@@ -195,36 +196,36 @@ public final class BenchmarkCommand implements Callable<Integer> {
         System.err);
   }
 
-  private ParameterException wrong(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
   }
 
   /**
    * Benchmarks the user's own Redis, and returns the exit code.
    *
-   * @param given the Redis URI, which is never printed
+   * @param redisUri the Redis URI, which is never printed
    * @param password used if the URI has no password
    * @param plot the file for the bar chart, or null for no chart
    */
-  static int runOn(
-      String given,
+  static int runOnUserServer(
+      String redisUri,
       @Nullable String password,
       int rounds,
       boolean json,
       @Nullable Path plot,
       PrintStream out,
       PrintStream progress) {
-    String refused = plot == null ? "" : whyNotWritten(plot);
+    String refused = plot == null ? "" : whyNotWritable(plot);
     if (!refused.isEmpty()) {
       progress.println("--plot: " + plot + " can't be written: " + refused);
       return 1;
     }
-    List<GivenServer.Measured> measured;
+    List<UserServerBenchmark.StageResult> measured;
     List<Unmeasured> unmeasured = new ArrayList<>();
     String address;
     try {
-      String uri = RedisUriText.withCredentials(given, null, password);
-      try (GivenServer server = new GivenServer(uri, rounds, progress)) {
+      String uri = RedisUriText.withCredentials(redisUri, null, password);
+      try (UserServerBenchmark server = new UserServerBenchmark(uri, rounds, progress)) {
         measured = server.measure(unmeasured);
       }
       RedisURI parsed = RedisURI.create(uri);
@@ -236,7 +237,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
       progress.println("--redis: " + e.getMessage());
       return 2;
     } catch (RuntimeException e) {
-      String reason = GivenServer.reason(e);
+      String reason = UserServerBenchmark.reason(e);
       progress.println("The server can't be measured: " + reason);
       progress.println(
           reason.contains("password")
@@ -246,12 +247,12 @@ public final class BenchmarkCommand implements Callable<Integer> {
     }
     out.print(
         json
-            ? GivenReport.json(address, measured, unmeasured) + "\n"
-            : address + "\n\n" + GivenReport.table(measured) + missing(unmeasured));
+            ? UserServerReport.json(address, measured, unmeasured) + "\n"
+            : address + "\n\n" + UserServerReport.table(measured) + formatUnmeasured(unmeasured));
     out.flush();
     if (plot != null) {
       try {
-        Files.writeString(plot, GivenReport.plot(measured), StandardOpenOption.CREATE_NEW);
+        Files.writeString(plot, UserServerReport.plot(measured), StandardOpenOption.CREATE_NEW);
       } catch (IOException e) {
         progress.println("--plot: " + plot + " can't be written: " + e);
         return 1;
@@ -261,7 +262,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
   }
 
   /** Returns why the file cannot be created, or an empty string if it can. */
-  private static String whyNotWritten(Path plot) {
+  private static String whyNotWritable(Path plot) {
     if (Files.exists(plot, LinkOption.NOFOLLOW_LINKS)) {
       return "the file already exists";
     }
@@ -281,22 +282,22 @@ public final class BenchmarkCommand implements Callable<Integer> {
   }
 
   /** Returns the benchmarks that {@code --only} selects, in table order. Rejects unknown names. */
-  Set<Figure> figures() {
+  Set<Benchmark> benchmarks() {
     for (String name : only) {
-      if (!Figure.titles().contains(name)) {
+      if (!Benchmark.titles().contains(name)) {
         String message =
             "--only: unknown benchmark \""
                 + name
                 + "\"; choose from "
-                + String.join(", ", Figure.titles());
+                + String.join(", ", Benchmark.titles());
         CommandSpec known = spec;
         throw known == null
             ? new IllegalStateException(message)
             : new ParameterException(known.commandLine(), message);
       }
     }
-    Set<Figure> chosen = EnumSet.allOf(Figure.class);
-    chosen.removeIf(figure -> !only.isEmpty() && !only.contains(figure.title()));
+    Set<Benchmark> chosen = EnumSet.allOf(Benchmark.class);
+    chosen.removeIf(benchmark -> !only.isEmpty() && !only.contains(benchmark.title()));
     return chosen;
   }
 
@@ -308,20 +309,20 @@ public final class BenchmarkCommand implements Callable<Integer> {
    */
   static int run(
       Scale scale,
-      Set<Figure> figures,
+      Set<Benchmark> benchmarks,
       String command,
       boolean json,
       boolean check,
       PrintStream out,
       PrintStream progress) {
     Instant began = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    List<Line> lines = new ArrayList<>();
+    List<ResultLine> lines = new ArrayList<>();
     List<Unmeasured> unmeasured = new ArrayList<>();
     String redis;
-    try (Bench bench = new Bench(scale, progress)) {
-      redis = bench.redisVersion();
-      for (Figure figure : figures) {
-        measure(bench, figure, lines, unmeasured);
+    try (Testbed testbed = new Testbed(scale, progress)) {
+      redis = testbed.redisVersion();
+      for (Benchmark benchmark : benchmarks) {
+        measure(testbed, benchmark, lines, unmeasured);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -346,23 +347,23 @@ public final class BenchmarkCommand implements Callable<Integer> {
     return exitCode(lines, unmeasured, check);
   }
 
-  static int exitCode(List<Line> lines, List<Unmeasured> unmeasured, boolean check) {
-    boolean missed = lines.stream().anyMatch(Line::missed);
+  static int exitCode(List<ResultLine> lines, List<Unmeasured> unmeasured, boolean check) {
+    boolean missed = lines.stream().anyMatch(ResultLine::missed);
     return !unmeasured.isEmpty() || (check && missed) ? 1 : 0;
   }
 
   private static void measure(
-      Bench bench, Figure figure, List<Line> lines, List<Unmeasured> unmeasured)
+      Testbed testbed, Benchmark benchmark, List<ResultLine> lines, List<Unmeasured> unmeasured)
       throws InterruptedException {
     long start = System.nanoTime();
-    bench.say(figure.title() + ": " + figure.summary());
+    testbed.log(benchmark.title() + ": " + benchmark.summary());
     try {
-      lines.addAll(figure.measure(bench));
+      lines.addAll(benchmark.measure(testbed));
     } catch (IOException | RuntimeException e) {
-      bench.say("  could not be measured: " + e);
-      unmeasured.add(new Unmeasured(figure.title(), e.toString()));
+      testbed.log("  could not be measured: " + e);
+      unmeasured.add(new Unmeasured(benchmark.title(), e.toString()));
     }
-    bench.say(String.format(Locale.ROOT, "  %.1f s", (System.nanoTime() - start) / 1e9));
+    testbed.log(String.format(Locale.ROOT, "  %.1f s", (System.nanoTime() - start) / 1e9));
   }
 
   private static String text(JsonReport report) {
@@ -377,16 +378,16 @@ public final class BenchmarkCommand implements Callable<Integer> {
             report.java(),
             report.redis()));
     text.append(Table.draw(report.lines()));
-    return text + missing(report.unmeasured());
+    return text + formatUnmeasured(report.unmeasured());
   }
 
-  private static String missing(List<Unmeasured> unmeasured) {
+  private static String formatUnmeasured(List<Unmeasured> unmeasured) {
     StringBuilder text = new StringBuilder();
-    for (Unmeasured figure : unmeasured) {
+    for (Unmeasured benchmark : unmeasured) {
       text.append("NOT MEASURED: ")
-          .append(figure.figure())
+          .append(benchmark.benchmark())
           .append(": ")
-          .append(figure.reason())
+          .append(benchmark.reason())
           .append('\n');
     }
     return text.toString();

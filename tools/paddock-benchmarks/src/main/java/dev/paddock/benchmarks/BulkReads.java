@@ -22,9 +22,9 @@ final class BulkReads {
 
   private BulkReads() {}
 
-  static List<Line> measure(Bench bench) {
-    int rounds = bench.scale().stormPairs();
-    try (FaultProxy proxy = FaultProxy.to(bench.server().port());
+  static List<ResultLine> measure(Testbed testbed) {
+    int rounds = testbed.scale().throughputPairs();
+    try (FaultProxy proxy = FaultProxy.to(testbed.server().port());
         Paddock paddock = PaddockReader.connect(LettuceRedis.connect(proxy.uri()))) {
       Cache<Integer, byte[]> cache =
           paddock

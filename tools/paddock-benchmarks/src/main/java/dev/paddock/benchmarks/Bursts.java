@@ -16,44 +16,46 @@ import org.jspecify.annotations.Nullable;
 /** One thread reads many different cached keys without waiting for any reply. */
 final class Bursts {
   /** Multiplies the number of cold keys, for 50,000 calls in both quick and full runs. */
-  private static final int CALLS_PER_STORM_KEY = 5;
+  private static final int CALLS_PER_COLD_KEY = 5;
 
   private Bursts() {}
 
   static int calls(Scale scale) {
-    return CALLS_PER_STORM_KEY * scale.stormKeys();
+    return CALLS_PER_COLD_KEY * scale.coldKeys();
   }
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    int calls = calls(bench.scale());
-    int rounds = bench.scale().hitPairs();
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    int calls = calls(testbed.scale());
+    int rounds = testbed.scale().hitPairs();
     Pairs rates = new Pairs();
     double[] loads = {0};
-    try (WorkerProcess worker = bench.startWorker()) {
+    try (WorkerProcess worker = testbed.startWorker()) {
       // The first half warms up the JVM. Its loads still count.
       for (int i = 0; i < 2 * rounds; i++) {
-        Report.BurstRead ours = order(worker, new Order.Burst(Way.PADDOCK, calls, i == 0));
-        Report.BurstRead plain = order(worker, new Order.Burst(Way.PLAIN, calls, i == 0));
+        Reply.BurstResult ours =
+            runInWorker(worker, new Request.Burst(Contender.PADDOCK, calls, i == 0));
+        Reply.BurstResult plain =
+            runInWorker(worker, new Request.Burst(Contender.PLAIN_GET, calls, i == 0));
         loads[0] += ours.loads();
         if (i >= rounds) {
           rates.add(calls * 1e9 / ours.nanos(), calls * 1e9 / plain.nanos());
         }
       }
     }
-    return List.of(Rows.burst(bench.scale()).of(rates), Rows.BURST_LOADS.of(loads));
+    return List.of(Rows.burst(testbed.scale()).of(rates), Rows.BURST_LOADS.of(loads));
   }
 
-  private static Report.BurstRead order(WorkerProcess worker, Order.Burst order)
+  private static Reply.BurstResult runInWorker(WorkerProcess worker, Request.Burst request)
       throws InterruptedException {
-    worker.send(order);
-    return worker.await(Report.BurstRead.class, Bench.LIMIT);
+    worker.send(request);
+    return worker.await(Reply.BurstResult.class, Testbed.TIMEOUT);
   }
 
   /** Makes one burst of reads. This method runs in the worker JVM. */
-  static Report run(AsyncReader reader, Order.Burst order) throws Exception {
-    List<String> keys = IntStream.range(0, order.calls()).mapToObj(i -> "burst-" + i).toList();
+  static Reply run(AsyncReader reader, Request.Burst request) throws Exception {
+    List<String> keys = IntStream.range(0, request.calls()).mapToObj(i -> "burst-" + i).toList();
     byte[] value = Worker.value();
-    if (order.storeFirst()) {
+    if (request.storeFirst()) {
       for (String key : keys) {
         reader.store(key, value);
       }
@@ -74,6 +76,6 @@ final class Bursts {
         throw new IllegalStateException("a read did not return the stored value");
       }
     }
-    return new Report.BurstRead(System.nanoTime() - start, loads.get());
+    return new Reply.BurstResult(System.nanoTime() - start, loads.get());
   }
 }

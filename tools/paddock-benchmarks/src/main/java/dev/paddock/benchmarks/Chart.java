@@ -25,7 +25,7 @@ final class Chart {
       </style>
       """;
 
-  private record Bar(Line line, double ratio, Target target) {}
+  private record Bar(ResultLine line, double ratio, Target target) {}
 
   private final StringBuilder body = new StringBuilder();
 
@@ -41,12 +41,15 @@ final class Chart {
     }
   }
 
-  static String draw(List<Line> lines) {
+  static String draw(List<ResultLine> lines) {
     List<Bar> bars = new ArrayList<>();
-    for (Line line : lines) {
+    for (ResultLine line : lines) {
       Target target = line.target();
       Double ratio = line.ratio();
-      if (target != null && line.hasVerdict() && target.of() == Target.Of.RATIO && ratio != null) {
+      if (target != null
+          && line.hasVerdict()
+          && target.of() == Target.Quantity.RATIO
+          && ratio != null) {
         if (!(ratio > 0 && Double.isFinite(ratio))) {
           throw new BenchmarkException(Table.name(line) + " has the invalid ratio " + ratio, null);
         }
@@ -59,8 +62,8 @@ final class Chart {
         16,
         "",
         "Paddock relative to its baseline (1×), on a log scale. A vertical mark is the target.");
-    chart.panel("Throughput: higher is better", bars, Target.Sense.AT_LEAST);
-    chart.panel("Time and commands: lower is better", bars, Target.Sense.AT_MOST);
+    chart.panel("Throughput: higher is better", bars, Target.Direction.AT_LEAST);
+    chart.panel("Time and commands: lower is better", bars, Target.Direction.AT_MOST);
     return String.format(
             Locale.ROOT,
             "<svg xmlns='http://www.w3.org/2000/svg' role='img' viewBox='0 0 %d %d' width='%1$d'>",
@@ -73,7 +76,7 @@ final class Chart {
         + "</svg>\n";
   }
 
-  private void panel(String title, List<Bar> all, Target.Sense sense) {
+  private void panel(String title, List<Bar> all, Target.Direction sense) {
     List<Bar> bars = all.stream().filter(bar -> bar.target.sense() == sense).toList();
     int ratioColumn = AXIS_LEFT + AXIS_WIDTH + 30;
     int targetColumn = ratioColumn + 62;

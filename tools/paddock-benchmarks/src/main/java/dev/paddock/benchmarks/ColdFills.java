@@ -9,77 +9,85 @@ import java.util.List;
 
 /** Measures the latency and throughput of reading keys that are not cached yet. */
 final class ColdFills {
-  private static final int WARM_ROUNDS = 5;
+  private static final int WARM_UP_ROUNDS = 5;
 
-  private static final int STORM_THREADS = 64;
-  private static final long STORM_LOAD_MICROS = 1000;
+  private static final int THREADS = 64;
+  private static final long LOAD_MICROS = 1000;
 
   private ColdFills() {}
 
-  static List<Line> one(Bench bench) throws IOException, InterruptedException {
-    Scale scale = bench.scale();
-    Pairs young = new Pairs();
+  static List<ResultLine> latency(Testbed testbed) throws IOException, InterruptedException {
+    Scale scale = testbed.scale();
+    Pairs beforeWarmUp = new Pairs();
     Pairs steps = new Pairs();
     Pairs ownScripts = new Pairs();
-    try (WorkerProcess worker = bench.startWorker()) {
+    try (WorkerProcess worker = testbed.startWorker()) {
       int round = 0;
-      for (int i = 0; i < WARM_ROUNDS; i++) {
-        double ours = fill(worker, Way.PADDOCK, round++, scale.warmCalls(), 1, 0).medianNanos();
-        double bound = fill(worker, Way.STEPS, round++, scale.warmCalls(), 1, 0).medianNanos();
-        fill(worker, Way.OWN_SCRIPTS, round++, scale.warmCalls(), 1, 0);
+      for (int i = 0; i < WARM_UP_ROUNDS; i++) {
+        double ours =
+            fill(worker, Contender.PADDOCK, round++, scale.warmUpCalls(), 1, 0).medianNanos();
+        double baseline =
+            fill(worker, Contender.THREE_COMMANDS, round++, scale.warmUpCalls(), 1, 0)
+                .medianNanos();
+        fill(worker, Contender.SCRIPTS_ONLY, round++, scale.warmUpCalls(), 1, 0);
         if (i == 0) {
-          young.add(ours / 1e3, bound / 1e3);
+          beforeWarmUp.add(ours / 1e3, baseline / 1e3);
         }
       }
       for (int i = 0; i < scale.samples() * scale.fillPairs(); i++) {
-        double ours = fill(worker, Way.PADDOCK, round++, scale.fillKeys(), 1, 0).medianNanos();
-        double bound = fill(worker, Way.STEPS, round++, scale.fillKeys(), 1, 0).medianNanos();
-        double own = fill(worker, Way.OWN_SCRIPTS, round++, scale.fillKeys(), 1, 0).medianNanos();
-        steps.add(ours / 1e3, bound / 1e3);
+        double ours =
+            fill(worker, Contender.PADDOCK, round++, scale.fillKeys(), 1, 0).medianNanos();
+        double baseline =
+            fill(worker, Contender.THREE_COMMANDS, round++, scale.fillKeys(), 1, 0).medianNanos();
+        double own =
+            fill(worker, Contender.SCRIPTS_ONLY, round++, scale.fillKeys(), 1, 0).medianNanos();
+        steps.add(ours / 1e3, baseline / 1e3);
         ownScripts.add(ours / 1e3, own / 1e3);
       }
     }
     return List.of(
         Rows.COLD_FILL.of(steps),
         Rows.COLD_FILL_VS_SCRIPTS.of(ownScripts),
-        Rows.firstFills(scale).of(young));
+        Rows.firstFills(scale).of(beforeWarmUp));
   }
 
-  static List<Line> many(Bench bench) throws IOException, InterruptedException {
-    Scale scale = bench.scale();
+  static List<ResultLine> throughput(Testbed testbed) throws IOException, InterruptedException {
+    Scale scale = testbed.scale();
     Pairs warmUp = new Pairs();
     Pairs pairs = new Pairs();
-    Pairs recipe = new Pairs();
-    try (WorkerProcess worker = bench.startWorker()) {
+    Pairs polling = new Pairs();
+    try (WorkerProcess worker = testbed.startWorker()) {
       int round = 0;
-      for (int i = 0; i < WARM_ROUNDS; i++) {
-        double ours = storm(worker, Way.PADDOCK, round++, scale.stormKeys());
-        warmUp.add(ours, storm(worker, Way.BARE, round++, scale.stormKeys()));
-        storm(worker, Way.RECIPE, round++, scale.stormKeys());
+      for (int i = 0; i < WARM_UP_ROUNDS; i++) {
+        double ours = fillsPerSecond(worker, Contender.PADDOCK, round++, scale.coldKeys());
+        warmUp.add(
+            ours, fillsPerSecond(worker, Contender.SINGLE_FLIGHT, round++, scale.coldKeys()));
+        fillsPerSecond(worker, Contender.POLLING_LOCK, round++, scale.coldKeys());
       }
-      for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
-        double ours = storm(worker, Way.PADDOCK, round++, scale.stormKeys());
-        pairs.add(ours, storm(worker, Way.BARE, round++, scale.stormKeys()));
-        recipe.add(ours, storm(worker, Way.RECIPE, round++, scale.stormKeys()));
+      for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
+        double ours = fillsPerSecond(worker, Contender.PADDOCK, round++, scale.coldKeys());
+        pairs.add(ours, fillsPerSecond(worker, Contender.SINGLE_FLIGHT, round++, scale.coldKeys()));
+        polling.add(
+            ours, fillsPerSecond(worker, Contender.POLLING_LOCK, round++, scale.coldKeys()));
       }
     }
     return List.of(
         Rows.FILLS.of(pairs),
-        Rows.FILLS_VS_RECIPE.of(recipe),
-        Rows.FILLS_RECIPE.of(recipe.baselineSamples()),
+        Rows.FILLS_VS_POLLING_LOCK.of(polling),
+        Rows.FILLS_POLLING_LOCK.of(polling.baselineSamples()),
         Rows.FILLS_WARM_UP.of(warmUp));
   }
 
-  private static double storm(WorkerProcess worker, Way way, int round, int keys)
-      throws InterruptedException {
-    return keys * 1e9 / fill(worker, way, round, keys, STORM_THREADS, STORM_LOAD_MICROS).nanos();
+  private static double fillsPerSecond(
+      WorkerProcess worker, Contender contender, int round, int keys) throws InterruptedException {
+    return keys * 1e9 / fill(worker, contender, round, keys, THREADS, LOAD_MICROS).nanos();
   }
 
-  private static Report.Filled fill(
-      WorkerProcess worker, Way way, int round, int keys, int threads, long loadMicros)
+  private static Reply.FillTimes fill(
+      WorkerProcess worker, Contender contender, int round, int keys, int threads, long loadMicros)
       throws InterruptedException {
     String prefix = "fill-" + worker.pid() + "-" + round + "-";
-    worker.send(new Order.Fills(way, prefix, keys, threads, loadMicros));
-    return worker.await(Report.Filled.class, Bench.LIMIT);
+    worker.send(new Request.Fills(contender, prefix, keys, threads, loadMicros));
+    return worker.await(Reply.FillTimes.class, Testbed.TIMEOUT);
   }
 }

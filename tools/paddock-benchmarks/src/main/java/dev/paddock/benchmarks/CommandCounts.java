@@ -21,13 +21,13 @@ final class CommandCounts {
 
   private CommandCounts() {}
 
-  static List<Line> measure(Bench bench) throws InterruptedException {
-    int calls = bench.scale().countedCalls();
+  static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
+    int calls = testbed.scale().countedCalls();
     byte[] value = Worker.value();
     Semaphore fills = new Semaphore(0);
     try (Paddock paddock =
             Paddock.newBuilder()
-                .store(LettuceRedis.connect(bench.server().uri()))
+                .store(LettuceRedis.connect(testbed.server().uri()))
                 .connectTimeout(Duration.ofMinutes(1))
                 .listener(
                     event -> {
@@ -36,7 +36,7 @@ final class CommandCounts {
                       }
                     })
                 .build();
-        CommandCounter counter = CommandCounter.on(bench.server())) {
+        CommandCounter counter = CommandCounter.on(testbed.server())) {
       Cache<Integer, byte[]> cache =
           paddock
               .<Integer, byte[]>cache("counted", Codecs.bytes())
@@ -50,13 +50,13 @@ final class CommandCounts {
       for (int i = 0; i < calls; i++) {
         cache.get(i, key -> value);
       }
-      double coldFill = Bench.commands(counter) / (double) calls;
+      double coldFill = Testbed.commands(counter) / (double) calls;
 
       counter.reset();
       for (int i = 0; i < calls; i++) {
         cache.get(i, key -> value);
       }
-      double hit = Bench.commands(counter) / (double) calls;
+      double hit = Testbed.commands(counter) / (double) calls;
 
       for (int i = 0; i < calls; i++) {
         cache.expire(i);
@@ -69,7 +69,7 @@ final class CommandCounts {
           throw new BenchmarkException("a stale value was not refreshed", null);
         }
       }
-      double refresh = Bench.commands(counter) / (double) calls;
+      double refresh = Testbed.commands(counter) / (double) calls;
       return List.of(
           Rows.HIT_COMMANDS.of(hit),
           Rows.FILL_COMMANDS.of(coldFill),

@@ -13,22 +13,24 @@ final class Contention {
 
   private Contention() {}
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    Scale scale = bench.scale();
-    List<WorkerProcess> fleet = bench.freshFleet(scale.processes());
-    for (Way way : List.of(Way.PADDOCK, Way.RECIPE)) {
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    Scale scale = testbed.scale();
+    List<WorkerProcess> fleet = testbed.freshFleet(scale.processes());
+    for (Contender contender : List.of(Contender.PADDOCK, Contender.POLLING_LOCK)) {
       for (WorkerProcess worker : fleet) {
-        worker.send(new Order.Alone(way, "connect", 1));
-        worker.await(Report.Taken.class, Bench.LIMIT);
+        worker.send(new Request.UncontendedLock(contender, "connect", 1));
+        worker.await(Reply.LockTime.class, Testbed.TIMEOUT);
       }
-      LockSample.take(fleet, way, WORK, 8 * scale.leaseMillis());
+      LockSample.take(fleet, contender, WORK, 8 * scale.lockSampleMillis());
     }
     Pairs rate = new Pairs();
     Pairs wait = new Pairs();
     Pairs cpu = new Pairs();
-    for (int i = 0; i < scale.leasePairs(); i++) {
-      LockSample ours = LockSample.take(fleet, Way.PADDOCK, WORK, 2 * scale.leaseMillis());
-      LockSample loop = LockSample.take(fleet, Way.RECIPE, WORK, 2 * scale.leaseMillis());
+    for (int i = 0; i < scale.lockPairs(); i++) {
+      LockSample ours =
+          LockSample.take(fleet, Contender.PADDOCK, WORK, 2 * scale.lockSampleMillis());
+      LockSample loop =
+          LockSample.take(fleet, Contender.POLLING_LOCK, WORK, 2 * scale.lockSampleMillis());
       rate.add(ours.perSecond(), loop.perSecond());
       wait.add(ours.longestWaitMillis(), loop.longestWaitMillis());
       cpu.add(ours.cpuMicrosPerHold(), loop.cpuMicrosPerHold());

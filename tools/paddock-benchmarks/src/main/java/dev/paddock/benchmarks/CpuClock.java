@@ -29,12 +29,12 @@ final class CpuClock {
         sum += Long.parseLong(text.substring(0, text.indexOf(' ')));
       }
     } catch (IOException | IndexOutOfBoundsException e) {
-      return ofTheProcess();
+      return processCpuNanos();
     }
     return sum;
   }
 
-  private static long ofTheProcess() {
+  private static long processCpuNanos() {
     return ManagementFactory.getOperatingSystemMXBean()
             instanceof com.sun.management.OperatingSystemMXBean system
         ? system.getProcessCpuTime()

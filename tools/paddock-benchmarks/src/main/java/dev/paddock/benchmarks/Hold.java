@@ -7,7 +7,7 @@ package dev.paddock.benchmarks;
 /**
  * One acquisition of a lock. Times are in microseconds since the epoch.
  *
- * @param endedMicros the time just before the release
+ * @param releasedMicros the time just before the release
  * @param token the fencing token, or 0 if the lock has none
  */
-record Hold(long askedMicros, long beganMicros, long endedMicros, long token) {}
+record Hold(long requestedMicros, long acquiredMicros, long releasedMicros, long token) {}

@@ -10,7 +10,7 @@ import java.util.List;
 
 /** All acquisitions of one lock by all processes, sorted by time. */
 final class Holds {
-  private final List<Hold> inOrder;
+  private final List<Hold> sorted;
 
   /**
    * Sorts the holds and verifies them, because the speed of an incorrect lock is meaningless.
@@ -18,15 +18,16 @@ final class Holds {
    * @throws BenchmarkException if two holds overlap, or a fencing token does not increase
    */
   Holds(List<Hold> holds) {
-    inOrder =
+    sorted =
         holds.stream()
             .sorted(
-                Comparator.comparingLong(Hold::beganMicros).thenComparingLong(Hold::endedMicros))
+                Comparator.comparingLong(Hold::acquiredMicros)
+                    .thenComparingLong(Hold::releasedMicros))
             .toList();
-    for (int i = 1; i < inOrder.size(); i++) {
-      Hold before = inOrder.get(i - 1);
-      Hold hold = inOrder.get(i);
-      if (hold.beganMicros() < before.endedMicros()) {
+    for (int i = 1; i < sorted.size(); i++) {
+      Hold before = sorted.get(i - 1);
+      Hold hold = sorted.get(i);
+      if (hold.acquiredMicros() < before.releasedMicros()) {
         throw new BenchmarkException(
             "two threads held the lock at once: " + before + ", " + hold, null);
       }
@@ -38,21 +39,21 @@ final class Holds {
   }
 
   int count() {
-    return inOrder.size();
+    return sorted.size();
   }
 
   /** Returns the acquisitions per second, ignoring those after {@code endMicros}. */
   double perSecond(long startMicros, long endMicros) {
-    long within = inOrder.stream().filter(hold -> hold.beganMicros() < endMicros).count();
+    long within = sorted.stream().filter(hold -> hold.acquiredMicros() < endMicros).count();
     return within * 1e6 / (endMicros - startMicros);
   }
 
   /** Returns a quantile of the time from a release to the next acquisition, if a thread waited. */
-  double handOverMicros(double part) {
+  double handOverMicros(double fraction) {
     if (!hasHandOver()) {
       throw new BenchmarkException("no thread waited for the lock", null);
     }
-    return Pairs.quantile(part, handOvers());
+    return Pairs.quantile(fraction, handOvers());
   }
 
   boolean hasHandOver() {
@@ -61,26 +62,26 @@ final class Holds {
 
   private double[] handOvers() {
     // asked[i] is the earliest request time of hold i and all later holds.
-    long[] asked = new long[inOrder.size()];
+    long[] asked = new long[sorted.size()];
     long earliest = Long.MAX_VALUE;
-    for (int i = inOrder.size() - 1; i >= 0; i--) {
-      earliest = Math.min(earliest, inOrder.get(i).askedMicros());
+    for (int i = sorted.size() - 1; i >= 0; i--) {
+      earliest = Math.min(earliest, sorted.get(i).requestedMicros());
       asked[i] = earliest;
     }
-    double[] gaps = new double[Math.max(0, inOrder.size() - 1)];
+    double[] gaps = new double[Math.max(0, sorted.size() - 1)];
     int count = 0;
-    for (int i = 1; i < inOrder.size(); i++) {
-      long freed = inOrder.get(i - 1).endedMicros();
+    for (int i = 1; i < sorted.size(); i++) {
+      long freed = sorted.get(i - 1).releasedMicros();
       if (asked[i] < freed) {
-        gaps[count++] = inOrder.get(i).beganMicros() - freed;
+        gaps[count++] = sorted.get(i).acquiredMicros() - freed;
       }
     }
     return Arrays.copyOf(gaps, count);
   }
 
   double longestWaitMicros() {
-    return inOrder.stream()
-        .mapToLong(hold -> hold.beganMicros() - hold.askedMicros())
+    return sorted.stream()
+        .mapToLong(hold -> hold.acquiredMicros() - hold.requestedMicros())
         .max()
         .orElseThrow(() -> new BenchmarkException("no thread acquired the lock", null));
   }

@@ -22,5 +22,5 @@ record JsonReport(
     String java,
     String redis,
     boolean quick,
-    List<Line> lines,
+    List<ResultLine> lines,
     List<Unmeasured> unmeasured) {}

@@ -17,62 +17,68 @@ import java.util.Map;
  */
 final class Libraries {
 
-  private static final int MANY_THREADS = 16;
-  private static final long MANY_LOAD_MICROS = 1000;
+  private static final int THREADS = 16;
+  private static final long LOAD_MICROS = 1000;
 
   /** Reduces the number of keys, because libraries that lock the whole cache load them serially. */
-  private static final int MANY_KEYS_PART = 50;
+  private static final int COLD_KEY_DIVISOR = 50;
 
-  private static final int LATE_KEYS = 10;
+  private static final int INVALIDATED_KEYS = 10;
   private static final int WARM_HERDS_MAX = 10;
-  private static final long WARM_LOAD_MILLIS = 5;
+  private static final long WARM_UP_LOAD_MILLIS = 5;
   private static final int WARM_KEYS_MIN = 10;
 
   /** The libraries that run a loader on a miss. */
-  static final List<Way> LOADING =
-      List.of(Way.CAFFEINE, Way.SPRING, Way.SPRING_LOCKING, Way.REDISSON, Way.JETCACHE);
+  static final List<Contender> LOADING =
+      List.of(
+          Contender.CAFFEINE,
+          Contender.SPRING,
+          Contender.SPRING_LOCKING,
+          Contender.REDISSON,
+          Contender.JETCACHE);
 
-  static final List<Way> REMOTE =
-      List.of(Way.SPRING, Way.SPRING_LOCKING, Way.REDISSON, Way.JETCACHE);
+  static final List<Contender> REMOTE =
+      List.of(Contender.SPRING, Contender.SPRING_LOCKING, Contender.REDISSON, Contender.JETCACHE);
 
   /** The libraries that cache values in local memory. */
-  static final List<Way> NEAR = List.of(Way.CAFFEINE, Way.REDISSON_NEAR, Way.JETCACHE_TWO_LEVELS);
+  static final List<Contender> NEAR =
+      List.of(Contender.CAFFEINE, Contender.REDISSON_NEAR, Contender.JETCACHE_TWO_LEVELS);
 
-  private final Bench bench;
+  private final Testbed testbed;
   private final Scale scale;
-  private final List<Line> lines = new ArrayList<>();
+  private final List<ResultLine> lines = new ArrayList<>();
   private int round;
 
-  private Libraries(Bench bench) {
-    this.bench = bench;
-    this.scale = bench.scale();
+  private Libraries(Testbed testbed) {
+    this.testbed = testbed;
+    this.scale = testbed.scale();
   }
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    Libraries libraries = new Libraries(bench);
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    Libraries libraries = new Libraries(testbed);
     libraries.herds();
-    try (WorkerProcess worker = bench.startWorker()) {
-      bench.say("  cold fills");
+    try (WorkerProcess worker = testbed.startWorker()) {
+      testbed.log("  cold fills");
       libraries.fills(worker);
-      bench.say("  hits");
+      testbed.log("  hits");
       libraries.hits(worker);
-      bench.say("  near hits");
+      testbed.log("  near hits");
       libraries.nearHits(worker);
-      libraries.lateFills(worker);
+      libraries.lostInvalidations(worker);
     }
     return libraries.lines;
   }
 
   /** For each library, its samples paired with Paddock's. */
-  private static final class Sides {
-    private final Map<Way, Pairs> pairs = new EnumMap<>(Way.class);
+  private static final class PairsByLibrary {
+    private final Map<Contender, Pairs> pairs = new EnumMap<>(Contender.class);
 
-    void add(Way library, double ours, double theirs) {
-      pairs.computeIfAbsent(library, way -> new Pairs()).add(ours, theirs);
+    void add(Contender library, double ours, double theirs) {
+      pairs.computeIfAbsent(library, contender -> new Pairs()).add(ours, theirs);
     }
   }
 
-  static String name(Way library) {
+  static String name(Contender library) {
     return switch (library) {
       case CAFFEINE -> "Caffeine";
       case SPRING -> "Spring";
@@ -83,41 +89,42 @@ final class Libraries {
     };
   }
 
-  private void add(LibraryMetric metric, Sides sides) {
+  private void add(LibraryMetric metric, PairsByLibrary sides) {
     sides.pairs.forEach((library, pairs) -> lines.add(metric.row(library).of(pairs)));
   }
 
   private void herds() throws IOException, InterruptedException {
-    List<WorkerProcess> fleet = bench.freshFleet(scale.processes());
-    List<Way> all = new ArrayList<>(LOADING);
-    all.add(0, Way.PADDOCK);
-    for (Way way : all) {
-      warm(fleet, way);
+    List<WorkerProcess> fleet = testbed.freshFleet(scale.processes());
+    List<Contender> all = new ArrayList<>(LOADING);
+    all.add(0, Contender.PADDOCK);
+    for (Contender contender : all) {
+      warmUp(fleet, contender);
     }
-    bench.say("  herds");
-    Sides p50 = new Sides();
-    Sides p99 = new Sides();
-    Map<Way, Double> mostLoads = new EnumMap<>(Way.class);
+    testbed.log("  herds");
+    PairsByLibrary p50 = new PairsByLibrary();
+    PairsByLibrary p99 = new PairsByLibrary();
+    Map<Contender, Double> maxLoads = new EnumMap<>(Contender.class);
     for (int i = 0; i < scale.libraryRounds(); i++) {
-      Herds.Herd ours = herd(fleet, Way.PADDOCK, mostLoads);
-      for (Way way : LOADING) {
-        Herds.Herd theirs = herd(fleet, way, mostLoads);
-        p50.add(way, ours.p50Millis(), theirs.p50Millis());
-        p99.add(way, ours.p99Millis(), theirs.p99Millis());
+      Herds.Herd ours = herd(fleet, Contender.PADDOCK, maxLoads);
+      for (Contender contender : LOADING) {
+        Herds.Herd theirs = herd(fleet, contender, maxLoads);
+        p50.add(contender, ours.p50Millis(), theirs.p50Millis());
+        p99.add(contender, ours.p99Millis(), theirs.p99Millis());
       }
     }
-    Sides commands = new Sides();
-    try (CommandCounter counter = CommandCounter.on(bench.server())) {
+    PairsByLibrary commands = new PairsByLibrary();
+    try (CommandCounter counter = CommandCounter.on(testbed.server())) {
       for (int i = 0; i < scale.countedHerds(); i++) {
-        double ours = counted(fleet, Way.PADDOCK, counter, mostLoads);
-        for (Way way : REMOTE) {
-          commands.add(way, ours, counted(fleet, way, counter, mostLoads));
+        double ours = countCommands(fleet, Contender.PADDOCK, counter, maxLoads);
+        for (Contender contender : REMOTE) {
+          commands.add(contender, ours, countCommands(fleet, contender, counter, maxLoads));
         }
       }
     }
-    Sides loads = new Sides();
-    for (Way way : LOADING) {
-      loads.add(way, most(mostLoads, Way.PADDOCK), most(mostLoads, way));
+    PairsByLibrary loads = new PairsByLibrary();
+    for (Contender contender : LOADING) {
+      loads.add(
+          contender, maxLoadsOf(maxLoads, Contender.PADDOCK), maxLoadsOf(maxLoads, contender));
     }
     add(LibraryMetric.LOADS, loads);
     add(LibraryMetric.COMMANDS, commands);
@@ -125,36 +132,41 @@ final class Libraries {
     add(LibraryMetric.P99, p99);
   }
 
-  private static double most(Map<Way, Double> mostLoads, Way way) {
-    return mostLoads.getOrDefault(way, 0.0);
+  private static double maxLoadsOf(Map<Contender, Double> maxLoads, Contender contender) {
+    return maxLoads.getOrDefault(contender, 0.0);
   }
 
-  private Herds.Herd herd(List<WorkerProcess> fleet, Way way, Map<Way, Double> mostLoads)
+  private Herds.Herd herd(
+      List<WorkerProcess> fleet, Contender contender, Map<Contender, Double> maxLoads)
       throws InterruptedException {
-    Herds.Herd herd = Herds.run(bench, fleet, way, scale.callers(), scale.loadMillis());
-    mostLoads.merge(way, (double) herd.loads(), Math::max);
+    Herds.Herd herd = Herds.run(testbed, fleet, contender, scale.callers(), scale.loadMillis());
+    maxLoads.merge(contender, (double) herd.loads(), Math::max);
     return herd;
   }
 
-  private double counted(
-      List<WorkerProcess> fleet, Way way, CommandCounter counter, Map<Way, Double> mostLoads)
+  private double countCommands(
+      List<WorkerProcess> fleet,
+      Contender contender,
+      CommandCounter counter,
+      Map<Contender, Double> maxLoads)
       throws InterruptedException {
-    Herds.Counted herd = Herds.counted(bench, fleet, way, scale.callers(), counter);
-    mostLoads.merge(way, (double) herd.loads(), Math::max);
+    Herds.HerdCounts herd =
+        Herds.countCommands(testbed, fleet, contender, scale.callers(), counter);
+    maxLoads.merge(contender, (double) herd.loads(), Math::max);
     return herd.commands();
   }
 
   /** Opens the connections and warms up the JIT. */
-  private void warm(List<WorkerProcess> fleet, Way way) throws InterruptedException {
+  private void warmUp(List<WorkerProcess> fleet, Contender contender) throws InterruptedException {
     for (WorkerProcess worker : fleet) {
       String prefix = prefix(worker);
-      worker.send(new Order.Fills(way, prefix, WARM_KEYS_MIN + scale.fillKeys(), 1, 0));
+      worker.send(new Request.Fills(contender, prefix, WARM_KEYS_MIN + scale.fillKeys(), 1, 0));
     }
     for (WorkerProcess worker : fleet) {
-      worker.await(Report.Filled.class, Bench.LIMIT);
+      worker.await(Reply.FillTimes.class, Testbed.TIMEOUT);
     }
-    for (int i = 0; i < Math.min(WARM_HERDS_MAX, scale.warmHerds()); i++) {
-      Herds.run(bench, fleet, way, scale.callers(), WARM_LOAD_MILLIS);
+    for (int i = 0; i < Math.min(WARM_HERDS_MAX, scale.warmUpHerds()); i++) {
+      Herds.run(testbed, fleet, contender, scale.callers(), WARM_UP_LOAD_MILLIS);
     }
   }
 
@@ -163,78 +175,89 @@ final class Libraries {
   }
 
   private void fills(WorkerProcess worker) throws InterruptedException {
-    List<Way> all = new ArrayList<>(REMOTE);
-    all.add(0, Way.PADDOCK);
-    for (Way way : all) {
-      fill(worker, way, 2 * scale.warmCalls(), 1, 0);
-      storm(worker, way);
+    List<Contender> all = new ArrayList<>(REMOTE);
+    all.add(0, Contender.PADDOCK);
+    for (Contender contender : all) {
+      fill(worker, contender, 2 * scale.warmUpCalls(), 1, 0);
+      fillsPerSecond(worker, contender);
     }
-    Sides one = new Sides();
+    PairsByLibrary one = new PairsByLibrary();
     for (int i = 0; i < scale.libraryRounds(); i++) {
-      double ours = fill(worker, Way.PADDOCK, scale.fillKeys(), 1, 0).medianNanos() / 1e3;
-      for (Way way : REMOTE) {
-        one.add(way, ours, fill(worker, way, scale.fillKeys(), 1, 0).medianNanos() / 1e3);
+      double ours = fill(worker, Contender.PADDOCK, scale.fillKeys(), 1, 0).medianNanos() / 1e3;
+      for (Contender contender : REMOTE) {
+        one.add(
+            contender, ours, fill(worker, contender, scale.fillKeys(), 1, 0).medianNanos() / 1e3);
       }
     }
     add(LibraryMetric.COLD_FILL, one);
-    Sides many = new Sides();
-    for (int i = 0; i < scale.stormPairs(); i++) {
-      double ours = storm(worker, Way.PADDOCK);
-      for (Way way : REMOTE) {
-        many.add(way, ours, storm(worker, way));
+    PairsByLibrary many = new PairsByLibrary();
+    for (int i = 0; i < scale.throughputPairs(); i++) {
+      double ours = fillsPerSecond(worker, Contender.PADDOCK);
+      for (Contender contender : REMOTE) {
+        many.add(contender, ours, fillsPerSecond(worker, contender));
       }
     }
     add(LibraryMetric.FILLS, many);
   }
 
-  private double storm(WorkerProcess worker, Way way) throws InterruptedException {
-    int keys = Math.max(1, scale.stormKeys() / MANY_KEYS_PART);
-    return keys * 1e9 / fill(worker, way, keys, MANY_THREADS, MANY_LOAD_MICROS).nanos();
+  private double fillsPerSecond(WorkerProcess worker, Contender contender)
+      throws InterruptedException {
+    int keys = Math.max(1, scale.coldKeys() / COLD_KEY_DIVISOR);
+    return keys * 1e9 / fill(worker, contender, keys, THREADS, LOAD_MICROS).nanos();
   }
 
-  private Report.Filled fill(WorkerProcess worker, Way way, int keys, int threads, long loadMicros)
+  private Reply.FillTimes fill(
+      WorkerProcess worker, Contender contender, int keys, int threads, long loadMicros)
       throws InterruptedException {
-    worker.send(new Order.Fills(way, prefix(worker), keys, threads, loadMicros));
-    return worker.await(Report.Filled.class, Bench.LIMIT);
+    worker.send(new Request.Fills(contender, prefix(worker), keys, threads, loadMicros));
+    return worker.await(Reply.FillTimes.class, Testbed.TIMEOUT);
   }
 
   private void hits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.libraryRounds();
-    add(LibraryMetric.HIT_1, slices(worker, Way.PADDOCK, REMOTE, 1, rounds));
-    add(LibraryMetric.HIT_16, slices(worker, Way.PADDOCK, REMOTE, MANY_THREADS, rounds));
+    add(LibraryMetric.HIT_1, compareHits(worker, Contender.PADDOCK, REMOTE, 1, rounds));
+    add(LibraryMetric.HIT_16, compareHits(worker, Contender.PADDOCK, REMOTE, THREADS, rounds));
   }
 
   private void nearHits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.samples() * scale.libraryRounds();
-    add(LibraryMetric.NEAR_1, slices(worker, Way.PADDOCK_NEAR, NEAR, 1, rounds));
-    add(LibraryMetric.NEAR_16, slices(worker, Way.PADDOCK_NEAR, NEAR, MANY_THREADS, rounds));
+    add(LibraryMetric.NEAR_1, compareHits(worker, Contender.PADDOCK_NEAR, NEAR, 1, rounds));
+    add(LibraryMetric.NEAR_16, compareHits(worker, Contender.PADDOCK_NEAR, NEAR, THREADS, rounds));
   }
 
-  private Sides slices(WorkerProcess worker, Way ours, List<Way> theirs, int threads, int rounds)
+  private PairsByLibrary compareHits(
+      WorkerProcess worker, Contender ours, List<Contender> theirs, int threads, int rounds)
       throws InterruptedException {
-    Throughput.slice(worker, ours, threads, false, scale.warmMillis());
-    for (Way way : theirs) {
-      Throughput.slice(worker, way, threads, false, scale.warmMillis());
+    Throughput.measureHits(worker, ours, threads, false, scale.warmUpMillis());
+    for (Contender contender : theirs) {
+      Throughput.measureHits(worker, contender, threads, false, scale.warmUpMillis());
     }
-    Sides pairs = new Sides();
+    PairsByLibrary pairs = new PairsByLibrary();
     for (int i = 0; i < rounds; i++) {
-      double reads = Throughput.slice(worker, ours, threads, false, scale.sliceMillis());
-      for (Way way : theirs) {
-        pairs.add(way, reads, Throughput.slice(worker, way, threads, false, scale.sliceMillis()));
+      double reads = Throughput.measureHits(worker, ours, threads, false, scale.sampleMillis());
+      for (Contender contender : theirs) {
+        pairs.add(
+            contender,
+            reads,
+            Throughput.measureHits(worker, contender, threads, false, scale.sampleMillis()));
       }
     }
     return pairs;
   }
 
-  private void lateFills(WorkerProcess worker) throws InterruptedException {
-    double ours = outdated(worker, Way.PADDOCK);
-    for (Way way : LOADING) {
-      lines.add(LibraryMetric.LATE_FILLS.row(way).ofCounts(ours, outdated(worker, way)));
+  private void lostInvalidations(WorkerProcess worker) throws InterruptedException {
+    double ours = countStaleReads(worker, Contender.PADDOCK);
+    for (Contender contender : LOADING) {
+      lines.add(
+          LibraryMetric.LOST_INVALIDATIONS
+              .row(contender)
+              .ofCounts(ours, countStaleReads(worker, contender)));
     }
   }
 
-  private double outdated(WorkerProcess worker, Way way) throws InterruptedException {
-    worker.send(new Order.Late(way, prefix(worker), LATE_KEYS));
-    return worker.await(Report.Outdated.class, Bench.LIMIT).reads();
+  private double countStaleReads(WorkerProcess worker, Contender contender)
+      throws InterruptedException {
+    worker.send(new Request.InvalidateDuringLoad(contender, prefix(worker), INVALIDATED_KEYS));
+    return worker.await(Reply.StaleReads.class, Testbed.TIMEOUT).reads();
   }
 }

@@ -18,7 +18,7 @@ enum LibraryMetric {
   HIT_16("hit, 16 threads", "hit, 16 threads", "/s"),
   NEAR_1("near hit, 1 thread", "near hit, 1 thread", "/s"),
   NEAR_16("near hit, 16 threads", "near hit, 16 threads", "/s"),
-  LATE_FILLS("late fills", "lost invalidations", "");
+  LOST_INVALIDATIONS("late fills", "lost invalidations", "");
 
   /** A near hit may take 1.25 times as long as Caffeine's. The rows measure throughput. */
   private static final Target NEAR_TARGET = Target.ratioAtLeast(1 / 1.25);
@@ -33,18 +33,18 @@ enum LibraryMetric {
     this.unit = unit;
   }
 
-  List<Way> libraries() {
+  List<Contender> libraries() {
     return switch (this) {
-      case LOADS, P50, P99, LATE_FILLS -> Libraries.LOADING;
+      case LOADS, P50, P99, LOST_INVALIDATIONS -> Libraries.LOADING;
       case COMMANDS, COLD_FILL, FILLS, HIT_1, HIT_16 -> Libraries.REMOTE;
       case NEAR_1, NEAR_16 -> Libraries.NEAR;
     };
   }
 
-  Row row(Way library) {
+  Row row(Contender library) {
     String suffix = ": " + Libraries.name(library);
-    boolean hasTarget = library == Way.CAFFEINE && (this == NEAR_1 || this == NEAR_16);
+    boolean hasTarget = library == Contender.CAFFEINE && (this == NEAR_1 || this == NEAR_16);
     return new Row(
-        Figure.LIBRARIES, id + suffix, label + suffix, unit, hasTarget ? NEAR_TARGET : null);
+        Benchmark.LIBRARIES, id + suffix, label + suffix, unit, hasTarget ? NEAR_TARGET : null);
   }
 }

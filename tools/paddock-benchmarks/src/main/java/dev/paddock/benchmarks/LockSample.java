@@ -24,25 +24,26 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
   record Workload(long holdMicros, long randomPauseMicros, long pauseMicros) {}
 
   /** Takes a sample. If a stalled machine leaves it without contention, takes a longer one. */
-  static LockSample take(List<WorkerProcess> fleet, Way way, Workload work, long millis)
+  static LockSample take(List<WorkerProcess> fleet, Contender contender, Workload work, long millis)
       throws InterruptedException {
-    LockSample sample = takeOnce(fleet, way, work, millis);
+    LockSample sample = takeOnce(fleet, contender, work, millis);
     if (sample.perSecond > 0 && sample.holds.hasHandOver()) {
       return sample;
     }
     if (millis > MAX_MILLIS) {
       throw new BenchmarkException("no thread waited for the lock", null);
     }
-    return take(fleet, way, work, 2 * millis);
+    return take(fleet, contender, work, 2 * millis);
   }
 
-  static LockSample takeOnce(List<WorkerProcess> fleet, Way way, Workload work, long millis)
+  static LockSample takeOnce(
+      List<WorkerProcess> fleet, Contender contender, Workload work, long millis)
       throws InterruptedException {
     long start = WallClock.micros() + START_DELAY_MICROS;
     for (WorkerProcess worker : fleet) {
       worker.send(
-          new Order.Contend(
-              way,
+          new Request.ContendedLock(
+              contender,
               "contended",
               THREADS,
               start,
@@ -54,7 +55,7 @@ record LockSample(Holds holds, double perSecond, long cpuNanos) {
     List<Hold> all = new ArrayList<>();
     long cpuNanos = 0;
     for (WorkerProcess worker : fleet) {
-      Report.Contended report = worker.await(Report.Contended.class, Bench.LIMIT);
+      Reply.Acquisitions report = worker.await(Reply.Acquisitions.class, Testbed.TIMEOUT);
       all.addAll(report.holds());
       cpuNanos += report.cpuNanos();
     }

@@ -6,7 +6,7 @@ package dev.paddock.benchmarks;
 
 /** A lock implementation to measure. Thread-safe. */
 interface Locker extends AutoCloseable {
-  interface Held {
+  interface HeldLock {
     /** Returns the fencing token, or 0 if this lock has none. */
     long token();
 
@@ -15,7 +15,7 @@ interface Locker extends AutoCloseable {
   }
 
   /** Acquires the named lock, waiting if it is held. */
-  Held acquire(String name) throws Exception;
+  HeldLock acquire(String name) throws Exception;
 
   @Override
   void close();

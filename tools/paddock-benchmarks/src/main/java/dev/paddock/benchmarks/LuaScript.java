@@ -26,24 +26,26 @@ final class LuaScript {
 
   private LuaScript() {}
 
-  static byte[] own(String name) {
+  static byte[] ofBaseline(String name) {
     return resource("/dev/paddock/benchmarks/" + name);
   }
 
   /** Assembles one of Paddock's cache scripts as Paddock does, with common.lua and rules.lua. */
   static byte[] ofPaddock(String name) {
-    return bytes(texts("common.lua") + texts(name).replace("-- rules.lua\n", texts("rules.lua")));
+    return bytes(
+        concatenate("common.lua")
+            + concatenate(name).replace("-- rules.lua\n", concatenate("rules.lua")));
   }
 
   /** Assembles one of Paddock's Redlock scripts as Paddock does, with its fast path first. */
   static byte[] ofRedlock(String name) {
     return bytes(
-        texts("lease_start.lua", "redlock_start.lua")
-            + texts(name)
-                .replace("-- rules.lua\n", texts("lease_common.lua", "redlock_common.lua")));
+        concatenate("lease_start.lua", "redlock_start.lua")
+            + concatenate(name)
+                .replace("-- rules.lua\n", concatenate("lease_common.lua", "redlock_common.lua")));
   }
 
-  private static String texts(String... names) {
+  private static String concatenate(String... names) {
     StringBuilder text = new StringBuilder();
     for (String name : names) {
       text.append(ScriptFiles.read(name));

@@ -20,10 +20,10 @@ final class MarkdownTables {
   private MarkdownTables() {}
 
   static String performance(Results results) {
-    List<Line> lines = results.run().lines();
-    return keyResults(lines)
-        + values(lines, Figure.SPRING_CLEAR, "Spring, with frequent clears")
-        + values(lines, Figure.SPRING_DELETE, "Spring, after deletes by another client")
+    List<ResultLine> lines = results.run().lines();
+    return headlineResults(lines)
+        + values(lines, Benchmark.SPRING_CLEAR, "Spring, with frequent clears")
+        + values(lines, Benchmark.SPRING_DELETE, "Spring, after deletes by another client")
         + "\n"
         + summary(results)
         + missedTargets(lines);
@@ -33,8 +33,8 @@ final class MarkdownTables {
   static String comparison(JsonReport run) {
     Set<String> columns = new LinkedHashSet<>(List.of("Metric", "Paddock"));
     Map<String, Map<String, String>> rows = new LinkedHashMap<>();
-    for (Line line : run.lines()) {
-      if (!line.figure().equals(Figure.LIBRARIES.title())) {
+    for (ResultLine line : run.lines()) {
+      if (!line.benchmark().equals(Benchmark.LIBRARIES.title())) {
         continue;
       }
       String[] label = line.label().split(": ", 2);
@@ -42,7 +42,7 @@ final class MarkdownTables {
       rows.computeIfAbsent(
               label[0],
               metric -> new HashMap<>(Map.of("Metric", metric, "Paddock", Table.paddock(line))))
-          .put(label[1], library(line));
+          .put(label[1], libraryCell(line));
     }
     StringBuilder table = header(List.copyOf(columns));
     for (Map<String, String> cells : rows.values()) {
@@ -52,25 +52,26 @@ final class MarkdownTables {
   }
 
   private static String summary(Results results) {
-    List<Line> lines = results.run().lines();
-    StringBuilder text = new StringBuilder(origin(Results.Update.of(results.run(), List.of())));
+    List<ResultLine> lines = results.run().lines();
+    StringBuilder text =
+        new StringBuilder(describeRun(Results.Update.of(results.run(), List.of())));
     text.append(". ");
     for (Results.Update update : results.updates()) {
-      text.append("For ").append(names(update.figures())).append(", ");
-      text.append(origin(update)).append(". ");
+      text.append("For ").append(names(update.benchmarks())).append(", ");
+      text.append(describeRun(update)).append(". ");
     }
     text.append(
         String.format(
             Locale.ROOT,
             "Over all benchmarks, Paddock **missed %d of %d targets**.",
-            lines.stream().filter(Line::missed).count(),
-            lines.stream().filter(Line::hasVerdict).count()));
+            lines.stream().filter(ResultLine::missed).count(),
+            lines.stream().filter(ResultLine::hasVerdict).count()));
     long unresolved = lines.stream().filter(line -> Boolean.FALSE.equals(line.resolved())).count();
     if (unresolved > 0) {
       text.append(" The samples vary too much to resolve another ").append(unresolved).append('.');
     }
-    List<String> unpublished = new ArrayList<>(Figure.titles());
-    unpublished.removeAll(results.figures());
+    List<String> unpublished = new ArrayList<>(Benchmark.titles());
+    unpublished.removeAll(results.benchmarks());
     unpublished.addAll(results.missingRows());
     if (!unpublished.isEmpty()) {
       text.append(" No results are published for ").append(names(unpublished)).append('.');
@@ -78,7 +79,7 @@ final class MarkdownTables {
     return text + "\n";
   }
 
-  private static String origin(Results.Update run) {
+  private static String describeRun(Results.Update run) {
     return String.format(
         Locale.ROOT,
         "`%s` ran at %s on %d cores (%s) with Java %s and Redis %s",
@@ -90,47 +91,47 @@ final class MarkdownTables {
         run.redis());
   }
 
-  private static String names(List<String> figures) {
-    return figures.stream().collect(Collectors.joining("`, `", "`", "`"));
+  private static String names(List<String> benchmarks) {
+    return benchmarks.stream().collect(Collectors.joining("`, `", "`", "`"));
   }
 
-  private static String keyResults(List<Line> lines) {
+  private static String headlineResults(List<ResultLine> lines) {
     StringBuilder table = resultHeader("Benchmark");
-    for (KeyResult result : KeyResult.ALL) {
-      String name = result.description() + " (`" + result.row().figure().title() + "`)";
-      result.in(lines).ifPresent(line -> table.append(row(name, line, miss(line))));
+    for (HeadlineResult result : HeadlineResult.ALL) {
+      String name = result.description() + " (`" + result.row().benchmark().title() + "`)";
+      result.in(lines).ifPresent(line -> table.append(row(name, line, missedMarker(line))));
     }
     return table.toString();
   }
 
   /** Formats all results of a benchmark without targets, or nothing if it has not run. */
-  private static String values(List<Line> lines, Figure figure, String title) {
+  private static String values(List<ResultLine> lines, Benchmark benchmark, String title) {
     String rows =
         lines.stream()
-            .filter(line -> line.figure().equals(figure.title()))
+            .filter(line -> line.benchmark().equals(benchmark.title()))
             .map(line -> row(List.of(line.label(), Table.paddock(line), Table.baseline(line))))
             .collect(Collectors.joining());
-    List<String> columns = List.of(title + " (`" + figure.title() + "`)", "Paddock", "Baseline");
+    List<String> columns = List.of(title + " (`" + benchmark.title() + "`)", "Paddock", "Baseline");
     return rows.isEmpty() ? "" : "\n" + header(columns) + rows;
   }
 
-  private static String missedTargets(List<Line> lines) {
+  private static String missedTargets(List<ResultLine> lines) {
     String rows =
         lines.stream()
-            .filter(Line::missed)
-            .map(line -> row("`" + line.figure() + "`: " + line.label(), line, ""))
+            .filter(ResultLine::missed)
+            .map(line -> row("`" + line.benchmark() + "`: " + line.label(), line, ""))
             .collect(Collectors.joining());
     return rows.isEmpty() ? "" : "\n" + resultHeader("Missed target") + rows;
   }
 
-  private static String library(Line line) {
+  private static String libraryCell(ResultLine line) {
     boolean isCount = line.unit().isEmpty();
     return Table.baseline(line)
         + (isCount ? "" : "<br>" + ratio(line))
-        + (line.target() == null ? "" : "<br>target " + target(line) + miss(line));
+        + (line.target() == null ? "" : "<br>target " + target(line) + missedMarker(line));
   }
 
-  private static String ratio(Line line) {
+  private static String ratio(ResultLine line) {
     if (line.ratio() == null) {
       return "";
     }
@@ -139,7 +140,7 @@ final class MarkdownTables {
         + (interval.equals("-") ? "" : " (" + interval + ")");
   }
 
-  private static String target(Line line) {
+  private static String target(ResultLine line) {
     Target target = line.target();
     if (target == null) {
       return "";
@@ -147,7 +148,7 @@ final class MarkdownTables {
     return line.hasVerdict() ? target.symbol() : Table.UNRESOLVED;
   }
 
-  private static String miss(Line line) {
+  private static String missedMarker(ResultLine line) {
     return line.missed() ? " **missed**" : "";
   }
 
@@ -159,7 +160,7 @@ final class MarkdownTables {
     return header(List.of(title, "Paddock", "Baseline", "Ratio (95% interval)", "Target"));
   }
 
-  private static String row(String name, Line line, String verdict) {
+  private static String row(String name, ResultLine line, String verdict) {
     return row(
         List.of(
             name, Table.paddock(line), Table.baseline(line), ratio(line), target(line) + verdict));

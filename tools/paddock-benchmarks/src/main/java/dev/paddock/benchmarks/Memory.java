@@ -11,19 +11,19 @@ import java.util.List;
 /** Measures Paddock's use of heap and Redis memory. */
 final class Memory {
 
-  private static final Duration LIMIT = Duration.ofMinutes(15);
+  private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
   private Memory() {}
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    Scale scale = bench.scale();
-    try (WorkerProcess worker = bench.startWorker()) {
-      worker.send(new Order.Rest(scale.restKeys(), scale.flights()));
-      Report.Rested rested = worker.await(Report.Rested.class, LIMIT);
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    Scale scale = testbed.scale();
+    try (WorkerProcess worker = testbed.startWorker()) {
+      worker.send(new Request.MeasureHeap(scale.heapTestKeys(), scale.inFlightLoads()));
+      Reply.HeapUsage heap = worker.await(Reply.HeapUsage.class, TIMEOUT);
       return List.of(
-          Rows.heapGrowth(scale).of(rested.growthBytes() / 1024.0),
-          Rows.heapPerLoad(scale).of(rested.flightBytes()),
-          Rows.HEAP_AFTER_LOADS.of(rested.leftBytes() / 1024.0),
+          Rows.heapGrowth(scale).of(heap.growthBytes() / 1024.0),
+          Rows.heapPerLoad(scale).of(heap.bytesPerLoad()),
+          Rows.HEAP_AFTER_LOADS.of(heap.retainedBytes() / 1024.0),
           RedisMemory.measure(scale.countedCalls()));
     }
   }

@@ -41,7 +41,7 @@ final class MinimalWriter implements RedisCacheWriter {
   private static final byte[] NO_DEADLINE = bytes("9000000000000000");
   private static final byte[] NORMAL = bytes("NORMAL");
   private static final byte[] ZERO = {'0'};
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
   private static final byte[] PLAIN_CHANNELS = {'P'};
   private static final byte[] ADOPTED = {'A'};
 
@@ -54,18 +54,18 @@ final class MinimalWriter implements RedisCacheWriter {
   private final LettuceConnectionFactory factory;
   private final ReactiveRedisConnectionFactory reactive;
   private final RedisCacheWriter plain;
-  private final String claim;
-  private final String fill;
-  private final String release;
+  private final String claimSha;
+  private final String fillSha;
+  private final String releaseSha;
   private volatile @Nullable Throwable failure;
 
   MinimalWriter(LettuceConnectionFactory factory) {
     this.factory = factory;
     reactive = factory;
     plain = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
-    claim = load(factory, "get_or_acquire.lua");
-    fill = load(factory, "adopted_fill.lua");
-    release = load(factory, "release.lua");
+    claimSha = load(factory, "get_or_acquire.lua");
+    fillSha = load(factory, "adopted_fill.lua");
+    releaseSha = load(factory, "release.lua");
   }
 
   private static String load(LettuceConnectionFactory factory, String script) {
@@ -96,7 +96,7 @@ final class MinimalWriter implements RedisCacheWriter {
           redis
               .scriptingCommands()
               .evalSha(
-                  claim,
+                  claimSha,
                   ReturnType.VALUE,
                   2,
                   key,
@@ -107,7 +107,7 @@ final class MinimalWriter implements RedisCacheWriter {
                   NO_DEADLINE,
                   NORMAL,
                   ZERO,
-                  NOTHING,
+                  EMPTY,
                   PLAIN_CHANNELS,
                   ADOPTED);
       String[] fields = new String(requireNonNull(reply), US_ASCII).split(" ", 6);
@@ -126,14 +126,14 @@ final class MinimalWriter implements RedisCacheWriter {
   public void put(String name, byte[] key, byte[] value, @Nullable Duration ttl) {
     Load load = requireNonNull(loads.get());
     byte[] millis = ttl == null ? ZERO : bytes(ttl.toMillis());
-    send(fill, "STORED ", key, load.lease, bytes(load.grant), value, millis, PLAIN_CHANNELS);
+    send(fillSha, "STORED ", key, load.lease, bytes(load.grant), value, millis, PLAIN_CHANNELS);
   }
 
   /** Ends this thread's load without a value. Spring does not tell a writer about such a load. */
   void release() {
     Load load = requireNonNull(loads.get());
     send(
-        release,
+        releaseSha,
         "RELEASED ",
         load.key,
         load.lease,

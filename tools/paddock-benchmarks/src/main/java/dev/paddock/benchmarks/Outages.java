@@ -31,9 +31,9 @@ final class Outages {
   private static final long LOAD_MILLIS = 100;
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration OUTAGE_TTL = Duration.ofSeconds(5);
-  private static final long PACE_MILLIS = 20;
-  private static final long LOOK_MILLIS = 5;
-  private static final double BACK_MILLIS = 2_000;
+  private static final long CALL_INTERVAL_MILLIS = 20;
+  private static final long POLL_MILLIS = 5;
+  private static final double MAX_RECOVERY_MILLIS = 2_000;
 
   /** The ways in which Redis fails. */
   private enum Kind {
@@ -70,7 +70,7 @@ final class Outages {
         server.console().command("REPLICAOF", "NO", "ONE");
       }
     },
-    FULL("full", "out of memory") {
+    OUT_OF_MEMORY("full", "out of memory") {
       @Override
       void begin(RedisServerProcess server) {
         server.console().command("CONFIG", "SET", "maxmemory", "1");
@@ -97,12 +97,16 @@ final class Outages {
           row("p99 of a call", "latency p99", "ms", maxMillis),
           row("loads of a key, at most", "max loads per key", "", maxLoads),
           row("calls that failed", "failed calls", "", 0),
-          row("back after", "recovery time", "ms", BACK_MILLIS));
+          row("back after", "recovery time", "ms", MAX_RECOVERY_MILLIS));
     }
 
     private Row row(String metricId, String metric, String unit, double limit) {
       return new Row(
-          Figure.OUTAGE, id + ", " + metricId, metric + ": " + label, unit, Target.atMost(limit));
+          Benchmark.OUTAGE,
+          id + ", " + metricId,
+          metric + ": " + label,
+          unit,
+          Target.atMost(limit));
     }
 
     abstract void begin(RedisServerProcess server);
@@ -147,7 +151,7 @@ final class Outages {
             millis.add((System.nanoTime() - begin) / 1e6);
             answeredDuringOutage.countDown();
           }
-          TimeUnit.MILLISECONDS.sleep(PACE_MILLIS);
+          TimeUnit.MILLISECONDS.sleep(CALL_INTERVAL_MILLIS);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -156,7 +160,7 @@ final class Outages {
       }
     }
 
-    private List<Line> measure(Kind kind, long outageMillis) throws InterruptedException {
+    private List<ResultLine> measure(Kind kind, long outageMillis) throws InterruptedException {
       for (int i = 0; i < CALLERS; i++) {
         int first = i;
         Thread thread = new Thread(() -> call(first), "caller-" + i);
@@ -183,7 +187,7 @@ final class Outages {
         if (System.nanoTime() - backNanos > TimeUnit.MINUTES.toNanos(1)) {
           throw new BenchmarkException("nothing was stored in the minute after the outage", null);
         }
-        TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       }
       double back = (System.nanoTime() - backNanos) / 1e6;
       stop.set(true);
@@ -216,10 +220,10 @@ final class Outages {
         .toList();
   }
 
-  static List<Line> measure(Bench bench) throws InterruptedException {
-    List<Line> lines = new ArrayList<>();
+  static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
+    List<ResultLine> lines = new ArrayList<>();
     for (Kind kind : Kind.values()) {
-      bench.say("  " + kind.label);
+      testbed.log("  " + kind.label);
       try (RedisServerProcess server = RedisServerProcess.start();
           Paddock paddock =
               Paddock.newBuilder()
@@ -234,7 +238,7 @@ final class Outages {
                 .build();
         Run run = new Run(server, cache);
         try {
-          lines.addAll(run.measure(kind, bench.scale().outageMillis()));
+          lines.addAll(run.measure(kind, testbed.scale().outageMillis()));
         } finally {
           run.stop.set(true);
         }

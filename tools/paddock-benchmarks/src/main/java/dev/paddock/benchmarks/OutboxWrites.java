@@ -25,7 +25,7 @@ import javax.sql.DataSource;
 /** The mean time to update a PostgreSQL row, commit and invalidate its key. */
 final class OutboxWrites {
   static final int ITEMS = 1000;
-  static final int WARM_ROUNDS = 3;
+  static final int WARM_UP_ROUNDS = 3;
   static final String UPDATE = "UPDATE items SET version = version + 1 WHERE id = ?";
   static final String EXTRA_INSERT = "INSERT INTO extra (payload) VALUES (?)";
 
@@ -44,25 +44,25 @@ final class OutboxWrites {
     this.cache = paddock.<Integer, byte[]>cache("items", Codecs.bytes()).build();
   }
 
-  static List<Line> measure(Bench bench) throws IOException {
+  static List<ResultLine> measure(Testbed testbed) throws IOException {
     try (EmbeddedPostgres postgres =
             EmbeddedPostgres.builder()
                 .setServerConfig("fsync", "on")
                 .setServerConfig("synchronous_commit", "on")
-                .setPGStartupWait(Bench.LIMIT)
+                .setPGStartupWait(Testbed.TIMEOUT)
                 .start();
         HikariDataSource pool = new HikariDataSource();
-        Paddock paddock = PaddockReader.connect(LettuceRedis.connect(bench.server().uri()))) {
+        Paddock paddock = PaddockReader.connect(LettuceRedis.connect(testbed.server().uri()))) {
       pool.setDataSource(postgres.getPostgresDatabase());
       createTables(pool);
-      List<Line> lines = new ArrayList<>();
+      List<ResultLine> lines = new ArrayList<>();
       try (Connection connection = pool.getConnection()) {
         connection.setAutoCommit(false);
         OutboxWrites plainJava = new OutboxWrites(pool, connection, paddock);
-        lines.addAll(plainJava.compare(bench.scale()));
+        lines.addAll(plainJava.compare(testbed.scale()));
         plainJava.setSynchronousCommit("on");
       }
-      lines.add(SpringOutboxWrites.measure(bench, pool));
+      lines.add(SpringOutboxWrites.measure(testbed, pool));
       return lines;
     } catch (SQLException e) {
       throw new BenchmarkException("PostgreSQL failed: " + e.getMessage(), e);
@@ -79,20 +79,20 @@ final class OutboxWrites {
     }
   }
 
-  private List<Line> compare(Scale scale) throws SQLException {
-    long millis = scale.operationMillis() * 2;
+  private List<ResultLine> compare(Scale scale) throws SQLException {
+    long millis = scale.iterationMillis() * 2;
     Pairs durable = new Pairs();
     Pairs withoutInsert = new Pairs();
     Pairs unflushed = new Pairs();
-    for (int i = -WARM_ROUNDS; i < scale.samples() * scale.stormPairs(); i++) {
+    for (int i = -WARM_UP_ROUNDS; i < scale.samples() * scale.throughputPairs(); i++) {
       setSynchronousCommit("on");
-      double outbox = throughOutbox(millis);
-      double insert = directly(millis, true);
-      double plain = directly(millis, false);
+      double outbox = timeWithOutbox(millis);
+      double insert = timeWithoutOutbox(millis, true);
+      double plain = timeWithoutOutbox(millis, false);
       // The outbox's relative overhead is highest when commits do not wait for the disk.
       setSynchronousCommit("off");
-      double unflushedOutbox = throughOutbox(millis);
-      double unflushedInsert = directly(millis, true);
+      double unflushedOutbox = timeWithOutbox(millis);
+      double unflushedInsert = timeWithoutOutbox(millis, true);
       if (i >= 0) {
         durable.add(outbox, insert);
         withoutInsert.add(outbox, plain);
@@ -113,7 +113,7 @@ final class OutboxWrites {
   }
 
   /** The relay runs only during this sample, so that its work does not slow the baselines. */
-  private double throughOutbox(long millis) throws SQLException {
+  private double timeWithOutbox(long millis) throws SQLException {
     long start;
     int writes;
     try (Outbox outbox = Outbox.newBuilder("bench", pool, paddock).build()) {
@@ -133,7 +133,7 @@ final class OutboxWrites {
     return (System.nanoTime() - start) / 1e3 / writes;
   }
 
-  private double directly(long millis, boolean extraInsert) throws SQLException {
+  private double timeWithoutOutbox(long millis, boolean extraInsert) throws SQLException {
     long start = System.nanoTime();
     int writes =
         repeat(

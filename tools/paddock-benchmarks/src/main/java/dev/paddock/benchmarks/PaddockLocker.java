@@ -25,12 +25,12 @@ final class PaddockLocker implements Locker {
   }
 
   @Override
-  public Held acquire(String name) {
+  public HeldLock acquire(String name) {
     Lease lease =
         leases
             .tryAcquire(name, OPTIONS)
             .orElseThrow(() -> new IllegalStateException("timed out waiting for the lock"));
-    return new Held() {
+    return new HeldLock() {
       @Override
       public long token() {
         return lease.fencingToken();

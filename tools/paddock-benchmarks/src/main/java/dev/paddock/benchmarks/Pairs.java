@@ -12,17 +12,17 @@ import java.util.stream.IntStream;
 /** Paired samples of Paddock and a baseline, taken alternately. */
 final class Pairs {
   private final List<Double> ours = new ArrayList<>();
-  private final List<Double> bounds = new ArrayList<>();
+  private final List<Double> baselines = new ArrayList<>();
 
-  static Pairs of(double our, double bound) {
+  static Pairs of(double our, double baseline) {
     Pairs pair = new Pairs();
-    pair.add(our, bound);
+    pair.add(our, baseline);
     return pair;
   }
 
-  void add(double our, double bound) {
+  void add(double our, double baseline) {
     ours.add(our);
-    bounds.add(bound);
+    baselines.add(baseline);
   }
 
   int size() {
@@ -33,8 +33,8 @@ final class Pairs {
     return median(array(ours));
   }
 
-  double bound() {
-    return median(array(bounds));
+  double baseline() {
+    return median(array(baselines));
   }
 
   /** Returns the median of the pairs' ratios, which cancels out noise that affects both sides. */
@@ -55,16 +55,16 @@ final class Pairs {
   }
 
   double[] baselineSamples() {
-    return array(bounds);
+    return array(baselines);
   }
 
   /** Returns Paddock's sample minus the baseline's, for each pair. */
   double[] differences() {
-    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) - bounds.get(i)).toArray();
+    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) - baselines.get(i)).toArray();
   }
 
   private double[] ratios() {
-    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) / bounds.get(i)).toArray();
+    return IntStream.range(0, size()).mapToDouble(i -> ours.get(i) / baselines.get(i)).toArray();
   }
 
   private static double[] array(List<Double> values) {
@@ -83,12 +83,12 @@ final class Pairs {
   }
 
   /** Returns the nearest-rank quantile of unsorted values, for a fraction in (0, 1]. */
-  static double quantile(double part, double... values) {
-    if (values.length == 0 || !(part > 0 && part <= 1)) {
-      throw new IllegalArgumentException("no quantile " + part + " of " + values.length);
+  static double quantile(double fraction, double... values) {
+    if (values.length == 0 || !(fraction > 0 && fraction <= 1)) {
+      throw new IllegalArgumentException("no quantile " + fraction + " of " + values.length);
     }
     double[] sorted = values.clone();
     Arrays.sort(sorted);
-    return sorted[(int) Math.ceil(part * sorted.length) - 1];
+    return sorted[(int) Math.ceil(fraction * sorted.length) - 1];
   }
 }

@@ -57,8 +57,8 @@ final class Publication {
     Map<Path, String> files = new LinkedHashMap<>();
     files.put(stored, Json.writeIndented(results));
     files.put(docs.resolve(CHART), Chart.draw(run.lines()));
-    fill(files, docs.resolve(PERFORMANCE), MarkdownTables.performance(results));
-    fill(files, docs.resolve(COMPARISON), MarkdownTables.comparison(run));
+    replaceGeneratedBlock(files, docs.resolve(PERFORMANCE), MarkdownTables.performance(results));
+    replaceGeneratedBlock(files, docs.resolve(COMPARISON), MarkdownTables.comparison(run));
     return files;
   }
 
@@ -69,7 +69,7 @@ final class Publication {
       if (results == null) {
         throw new BenchmarkException(problem, null);
       }
-      if (results.figures().isEmpty() && results.run().unmeasured().isEmpty()) {
+      if (results.benchmarks().isEmpty() && results.run().unmeasured().isEmpty()) {
         throw new BenchmarkException(json + " has no results", null);
       }
       return results;
@@ -78,7 +78,7 @@ final class Publication {
     }
   }
 
-  private static void fill(Map<Path, String> files, Path page, String generated)
+  private static void replaceGeneratedBlock(Map<Path, String> files, Path page, String generated)
       throws IOException {
     String text = Files.readString(page);
     int begin = text.indexOf(BEGIN);

@@ -35,7 +35,7 @@ final class Recovery {
   private static final int OBSERVED_TICKS = 10 * TIMEOUT_TICKS;
   private static final int TICKS_PER_CALL = 5;
 
-  private final Bench bench;
+  private final Testbed testbed;
   private final Duration tick;
   private final ExecutorService callers = Executors.newCachedThreadPool();
   private final List<AnnotatedReader> instances = new ArrayList<>();
@@ -67,7 +67,7 @@ final class Recovery {
         cached =
             Long.valueOf(1)
                 .equals(
-                    bench.server().console().command("EXISTS", AnnotatedReader.KEY_PREFIX + key));
+                    testbed.server().console().command("EXISTS", AnnotatedReader.KEY_PREFIX + key));
       }
     }
 
@@ -80,17 +80,17 @@ final class Recovery {
     }
   }
 
-  private Recovery(Bench bench) {
-    this.bench = bench;
-    this.tick = Duration.ofMillis(queryTimeoutMillis(bench.scale())).dividedBy(TIMEOUT_TICKS);
+  private Recovery(Testbed testbed) {
+    this.testbed = testbed;
+    this.tick = Duration.ofMillis(queryTimeoutMillis(testbed.scale())).dividedBy(TIMEOUT_TICKS);
   }
 
   static long queryTimeoutMillis(Scale scale) {
     return 10 * scale.loadMillis();
   }
 
-  static List<Line> measure(Bench bench) throws InterruptedException {
-    Recovery run = new Recovery(bench);
+  static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
+    Recovery run = new Recovery(testbed);
     try {
       return run.lines();
     } finally {
@@ -99,7 +99,7 @@ final class Recovery {
     }
   }
 
-  private List<Line> lines() throws InterruptedException {
+  private List<ResultLine> lines() throws InterruptedException {
     List<Trial> ours = trials(true);
     List<Trial> plain = trials(false);
     List<Trial> all = Stream.concat(ours.stream(), plain.stream()).toList();
@@ -114,16 +114,16 @@ final class Recovery {
     awaitCalls(all);
     int longest = ours.stream().mapToInt(trial -> trial.uncachedTicks).max().orElseThrow();
     return List.of(
-        Rows.recoveryTime(bench.scale()).of(tick.multipliedBy(longest).toNanos() / 1e6),
-        Rows.STUCK_KEYS.ofCounts(stuck(ours), stuck(plain)),
+        Rows.recoveryTime(testbed.scale()).of(tick.multipliedBy(longest).toNanos() / 1e6),
+        Rows.STUCK_KEYS.ofCounts(countUncached(ours), countUncached(plain)),
         Rows.RECOVERY_ERRORS.ofCounts(errors(ours), errors(plain)));
   }
 
   /** Starts a fleet in which each instance has seen how long a healthy query takes. */
   private List<Trial> trials(boolean withPaddock) {
     List<AnnotatedReader> fleet = new ArrayList<>();
-    for (int i = 0; i < bench.scale().processes(); i++) {
-      AnnotatedReader instance = new AnnotatedReader(bench.server().uri(), withPaddock);
+    for (int i = 0; i < testbed.scale().processes(); i++) {
+      AnnotatedReader instance = new AnnotatedReader(testbed.server().uri(), withPaddock);
       instances.add(instance);
       fleet.add(instance);
       instance.read(
@@ -133,7 +133,7 @@ final class Recovery {
             return Worker.value();
           });
     }
-    return IntStream.range(0, bench.scale().stormPairs())
+    return IntStream.range(0, testbed.scale().throughputPairs())
         .mapToObj(seed -> new Trial(fleet, seed))
         .toList();
   }
@@ -142,7 +142,7 @@ final class Recovery {
   private void awaitCalls(List<Trial> trials) throws InterruptedException {
     var ended =
         CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
-            .orTimeout(Bench.LIMIT.toNanos(), NANOSECONDS);
+            .orTimeout(Testbed.TIMEOUT.toNanos(), NANOSECONDS);
     while (!ended.isDone()) {
       NANOSECONDS.sleep(tick.toNanos());
       trials.forEach(trial -> trial.source.advance(tick.toNanos(), false));
@@ -154,7 +154,7 @@ final class Recovery {
     }
   }
 
-  private static int stuck(List<Trial> trials) {
+  private static int countUncached(List<Trial> trials) {
     return trials.stream().mapToInt(trial -> trial.cached ? 0 : 1).sum();
   }
 

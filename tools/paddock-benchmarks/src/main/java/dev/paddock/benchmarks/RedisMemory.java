@@ -21,7 +21,7 @@ final class RedisMemory {
 
   private RedisMemory() {}
 
-  static Line measure(int entries) {
+  static ResultLine measure(int entries) {
     // A separate server, so that every key Paddock leaves behind can be counted.
     try (RedisServerProcess server = RedisServerProcess.start();
         RedisClient client = RedisClient.create(server.uri())) {

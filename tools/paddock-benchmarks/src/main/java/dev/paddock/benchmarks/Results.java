@@ -5,6 +5,7 @@
 package dev.paddock.benchmarks;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,9 +33,9 @@ record Results(
       String java,
       String redis,
       boolean quick,
-      List<String> figures) {
+      @JsonProperty("figures") List<String> benchmarks) {
 
-    static Update of(JsonReport run, List<String> figures) {
+    static Update of(JsonReport run, List<String> benchmarks) {
       return new Update(
           run.command(),
           run.began(),
@@ -43,11 +44,12 @@ record Results(
           run.java(),
           run.redis(),
           run.quick(),
-          figures);
+          benchmarks);
     }
 
     private Update without(List<String> replaced) {
-      List<String> rest = figures.stream().filter(figure -> !replaced.contains(figure)).toList();
+      List<String> rest =
+          benchmarks.stream().filter(benchmark -> !replaced.contains(benchmark)).toList();
       return new Update(command, began, processors, machine, java, redis, quick, rest);
     }
   }
@@ -64,25 +66,25 @@ record Results(
   }
 
   /** Returns the names of the benchmarks that have results. */
-  List<String> figures() {
-    return run.lines().stream().map(Line::figure).distinct().toList();
+  List<String> benchmarks() {
+    return run.lines().stream().map(ResultLine::benchmark).distinct().toList();
   }
 
   /** Adds a later run's benchmarks, in place of their earlier results. */
   Results with(Results later) {
-    List<String> replaced = later.figures();
-    if (replaced.containsAll(figures())) {
+    List<String> replaced = later.benchmarks();
+    if (replaced.containsAll(benchmarks())) {
       return later;
     }
-    List<Line> lines = new ArrayList<>(run.lines());
-    lines.removeIf(line -> replaced.contains(line.figure()));
+    List<ResultLine> lines = new ArrayList<>(run.lines());
+    lines.removeIf(line -> replaced.contains(line.benchmark()));
     lines.addAll(later.run.lines());
-    lines.sort(Comparator.comparingInt(line -> Figure.titles().indexOf(line.figure())));
+    lines.sort(Comparator.comparingInt(line -> Benchmark.titles().indexOf(line.benchmark())));
 
     List<Update> sources = new ArrayList<>();
     updates.forEach(update -> sources.add(update.without(replaced)));
     replaced.stream().map(later::source).distinct().forEach(sources::add);
-    sources.removeIf(update -> update.figures.isEmpty());
+    sources.removeIf(update -> update.benchmarks.isEmpty());
     return new Results(
         new JsonReport(
             run.command(),
@@ -98,13 +100,13 @@ record Results(
   }
 
   /** Returns the run that measured a benchmark. */
-  private Update source(String figure) {
-    Update first = Update.of(run, figures());
+  private Update source(String benchmark) {
+    Update first = Update.of(run, benchmarks());
     for (Update update : updates) {
-      if (update.figures.contains(figure)) {
+      if (update.benchmarks.contains(benchmark)) {
         return update;
       }
-      first = first.without(update.figures);
+      first = first.without(update.benchmarks);
     }
     return first;
   }
@@ -116,11 +118,11 @@ record Results(
   List<String> problems(@Nullable Results published) {
     List<String> problems = new ArrayList<>();
     run.unmeasured()
-        .forEach(failed -> problems.add(failed.figure() + " failed: " + failed.reason()));
-    for (String figure : figures()) {
-      boolean isNew = published == null || !published.linesOf(figure).equals(linesOf(figure));
-      for (Row row : expectedRows(figure)) {
-        List<Line> found = run.lines().stream().filter(row::matches).toList();
+        .forEach(failed -> problems.add(failed.benchmark() + " failed: " + failed.reason()));
+    for (String benchmark : benchmarks()) {
+      boolean isNew = published == null || !published.linesOf(benchmark).equals(linesOf(benchmark));
+      for (Row row : expectedRows(benchmark)) {
+        List<ResultLine> found = run.lines().stream().filter(row::matches).toList();
         if (found.isEmpty() && isNew) {
           problems.add(row.fullName() + " is missing");
         } else if (found.size() > 1) {
@@ -135,19 +137,21 @@ record Results(
 
   /** Returns the names of the rows that have no result although their benchmark has run. */
   List<String> missingRows() {
-    return figures().stream()
-        .flatMap(figure -> expectedRows(figure).stream())
+    return benchmarks().stream()
+        .flatMap(benchmark -> expectedRows(benchmark).stream())
         .filter(row -> run.lines().stream().noneMatch(row::matches))
         .map(Row::fullName)
         .toList();
   }
 
-  private List<Line> linesOf(String figure) {
-    return run.lines().stream().filter(line -> line.figure().equals(figure)).toList();
+  private List<ResultLine> linesOf(String benchmark) {
+    return run.lines().stream().filter(line -> line.benchmark().equals(benchmark)).toList();
   }
 
-  private List<Row> expectedRows(String figure) {
-    Scale scale = source(figure).quick ? Scale.quickRun(1) : Scale.fullRun(1);
-    return Rows.all(scale).stream().filter(row -> row.figure().title().equals(figure)).toList();
+  private List<Row> expectedRows(String benchmark) {
+    Scale scale = source(benchmark).quick ? Scale.quickRun(1) : Scale.fullRun(1);
+    return Rows.all(scale).stream()
+        .filter(row -> row.benchmark().title().equals(benchmark))
+        .toList();
   }
 }

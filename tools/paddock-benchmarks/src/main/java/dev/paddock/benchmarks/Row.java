@@ -9,18 +9,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of one result.
  *
- * @param figure the benchmark that measures it
+ * @param benchmark the benchmark that measures it
  * @param id the JSON field {@code what}; scripts select rows by it, so it never changes
  * @param label the name in tables and charts
  * @param unit empty for a count
  * @param target null if the result is only reported
  */
-record Row(Figure figure, String id, String label, String unit, @Nullable Target target) {
+record Row(Benchmark benchmark, String id, String label, String unit, @Nullable Target target) {
   /** Summarizes paired samples of Paddock and a baseline. */
-  Line of(Pairs pairs) {
+  ResultLine of(Pairs pairs) {
     return line(
         pairs.ours(),
-        pairs.bound(),
+        pairs.baseline(),
         pairs.ratio(),
         pairs.minRatio(),
         pairs.maxRatio(),
@@ -28,7 +28,7 @@ record Row(Figure figure, String id, String label, String unit, @Nullable Target
   }
 
   /** Summarizes samples that have no baseline. */
-  Line of(double... values) {
+  ResultLine of(double... values) {
     return values.length == 1
         ? line(values[0], null, null, null, null, null)
         : line(
@@ -41,26 +41,26 @@ record Row(Figure figure, String id, String label, String unit, @Nullable Target
   }
 
   /** Reports two counts without a ratio, because either may be zero. */
-  Line ofCounts(double paddock, double baseline) {
+  ResultLine ofCounts(double paddock, double baseline) {
     return line(paddock, baseline, null, null, null, null);
   }
 
   String fullName() {
-    return figure.title() + ": " + label;
+    return benchmark.title() + ": " + label;
   }
 
-  boolean matches(Line line) {
-    return figure.title().equals(line.figure()) && id.equals(line.what());
+  boolean matches(ResultLine line) {
+    return benchmark.title().equals(line.benchmark()) && id.equals(line.what());
   }
 
-  private Line line(
+  private ResultLine line(
       double paddock,
       @Nullable Double baseline,
       @Nullable Double ratio,
       @Nullable Double min,
       @Nullable Double max,
       @Nullable Interval interval) {
-    return new Line(
-        figure.title(), id, label, unit, paddock, baseline, ratio, min, max, interval, target);
+    return new ResultLine(
+        benchmark.title(), id, label, unit, paddock, baseline, ratio, min, max, interval, target);
   }
 }

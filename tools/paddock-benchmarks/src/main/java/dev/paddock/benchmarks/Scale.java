@@ -10,20 +10,20 @@ import java.util.List;
  * The sizes and durations of a run. A pair is one sample of Paddock and one of its baseline.
  *
  * @param hitPairs the pairs of hit samples for each thread count
- * @param sliceMillis the duration of a hit sample
- * @param warmMillis the duration of one contender's warm-up round
+ * @param sampleMillis the duration of a hit sample
+ * @param warmUpMillis the duration of one contender's warm-up round
  * @param countedCalls the number of calls over which commands are counted
  * @param fillPairs the pairs of single-threaded fill samples, each of {@code fillKeys} keys
- * @param stormPairs the pairs of multi-threaded fill samples, each of {@code coldKeys} keys
+ * @param throughputPairs the pairs of multi-threaded fill samples, each of {@code coldKeys} keys
  * @param processes the JVMs in a herd, each with {@code callers} threads
- * @param warmHerds the pairs of short herds that run as a warm-up
+ * @param warmUpHerds the pairs of short herds that run as a warm-up
  * @param herds the pairs of herds that are timed
  * @param countedHerds the pairs of herds whose commands are counted
- * @param leasePairs the pairs of samples of a contended lock
- * @param restKeys the number of keys to read before measuring the retained heap
- * @param flights the number of concurrent loads whose heap use is measured
- * @param operationMillis the duration of a JMH iteration, which also sizes the outbox samples
- * @param warmCalls the calls in a warm-up round; the JIT needs as many in a quick run
+ * @param lockPairs the pairs of samples of a contended lock
+ * @param heapTestKeys the number of keys to read before measuring the retained heap
+ * @param inFlightLoads the number of concurrent loads whose heap use is measured
+ * @param iterationMillis the duration of a JMH iteration, which also sizes the outbox samples
+ * @param warmUpCalls the calls in a warm-up round; the JIT needs as many in a quick run
  * @param newFleets how many newly started fleets have their first herds measured
  * @param trafficTtls the duration of the Zipf traffic, in TTLs
  * @param samples multiplies the samples of hits, fills, herds, uncontended locks and outbox writes
@@ -32,29 +32,29 @@ import java.util.List;
 record Scale(
     boolean quick,
     int hitPairs,
-    long sliceMillis,
-    long warmMillis,
+    long sampleMillis,
+    long warmUpMillis,
     int countedCalls,
     int fillPairs,
     int fillKeys,
-    int stormPairs,
-    int stormKeys,
+    int throughputPairs,
+    int coldKeys,
     int processes,
     int callers,
     long loadMillis,
-    int warmHerds,
+    int warmUpHerds,
     int herds,
     int countedHerds,
-    int leasePairs,
-    long leaseMillis,
-    int majorityPairs,
+    int lockPairs,
+    long lockSampleMillis,
+    int redlockPairs,
     int libraryRounds,
     long outageMillis,
-    int restKeys,
-    int flights,
-    int operationRounds,
-    long operationMillis,
-    int warmCalls,
+    int heapTestKeys,
+    int inFlightLoads,
+    int jmhRounds,
+    long iterationMillis,
+    int warmUpCalls,
     int newFleets,
     int trafficTtls,
     int samples,

@@ -12,26 +12,26 @@ import io.lettuce.core.codec.ByteArrayCodec;
 /** A baseline for cold fills that sends GET, a claim script and a store script in sequence. */
 abstract class ScriptsReader implements Reader {
   /** The length of the header that Paddock stores before each value. */
-  private static final int HEADER = 99;
+  private static final int HEADER_BYTES = 99;
 
   private final RedisClient client;
   private final StatefulRedisConnection<byte[], byte[]> connection;
   final RedisCommands<byte[], byte[]> redis;
-  final String claim;
-  final String finish;
+  final String claimSha;
+  final String storeSha;
 
-  ScriptsReader(String uri, byte[] claiming, byte[] finishing) {
+  ScriptsReader(String uri, byte[] claimScript, byte[] storeScript) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
-    claim = redis.scriptLoad(claiming);
-    finish = redis.scriptLoad(finishing);
+    claimSha = redis.scriptLoad(claimScript);
+    storeSha = redis.scriptLoad(storeScript);
   }
 
   /** Prepends an empty header, so that the stored value is as long as Paddock's. */
-  static byte[] behindHeader(byte[] loaded) {
-    byte[] stored = new byte[HEADER + loaded.length];
-    System.arraycopy(loaded, 0, stored, HEADER, loaded.length);
+  static byte[] withHeader(byte[] loaded) {
+    byte[] stored = new byte[HEADER_BYTES + loaded.length];
+    System.arraycopy(loaded, 0, stored, HEADER_BYTES, loaded.length);
     return stored;
   }
 

@@ -11,56 +11,60 @@ import java.util.List;
 
 /** Measures hits and a thundering herd through {@code @Cacheable}, with and without Paddock. */
 final class SpringAdoption {
-  private static final List<Way> SIDES = List.of(Way.ADOPTED, Way.ANNOTATED);
+  private static final List<Contender> SIDES = List.of(Contender.ADOPTED, Contender.PLAIN_SPRING);
 
   private SpringAdoption() {}
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    List<Line> lines = new ArrayList<>();
-    try (WorkerProcess worker = bench.startWorker()) {
-      warm(bench, worker, Way.ADOPTED);
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    List<ResultLine> lines = new ArrayList<>();
+    try (WorkerProcess worker = testbed.startWorker()) {
+      warmUp(testbed, worker, Contender.ADOPTED);
       lines.add(
           Rows.SPRING_1.of(
-              Throughput.compare(bench, worker, Way.ADOPTED, Way.ANNOTATED, 1, false)));
+              Throughput.compare(
+                  testbed, worker, Contender.ADOPTED, Contender.PLAIN_SPRING, 1, false)));
       lines.add(
           Rows.SPRING_16.of(
-              Throughput.compare(bench, worker, Way.ADOPTED, Way.ANNOTATED, 16, false)));
+              Throughput.compare(
+                  testbed, worker, Contender.ADOPTED, Contender.PLAIN_SPRING, 16, false)));
     }
     Pairs commands = new Pairs();
-    commands.add(commandsPerHit(bench, true), commandsPerHit(bench, false));
+    commands.add(commandsPerHit(testbed, true), commandsPerHit(testbed, false));
     lines.add(Rows.SPRING_COMMANDS.of(commands));
-    lines.add(herd(bench));
+    lines.add(herd(testbed));
     return lines;
   }
 
   /** Warms up for twice the usual time, because the JIT needs longer for Spring's call path. */
-  static void warm(Bench bench, WorkerProcess worker, Way way) throws InterruptedException {
-    Throughput.warm(worker, way, Way.ANNOTATED, 2 * bench.scale().warmMillis());
+  static void warmUp(Testbed testbed, WorkerProcess worker, Contender contender)
+      throws InterruptedException {
+    Throughput.warmUp(
+        worker, contender, Contender.PLAIN_SPRING, 2 * testbed.scale().warmUpMillis());
   }
 
-  private static double commandsPerHit(Bench bench, boolean withPaddock)
+  private static double commandsPerHit(Testbed testbed, boolean withPaddock)
       throws InterruptedException {
-    int calls = bench.scale().countedCalls();
-    try (AnnotatedReader reader = new AnnotatedReader(bench.server().uri(), withPaddock);
-        CommandCounter counter = CommandCounter.on(bench.server())) {
+    int calls = testbed.scale().countedCalls();
+    try (AnnotatedReader reader = new AnnotatedReader(testbed.server().uri(), withPaddock);
+        CommandCounter counter = CommandCounter.on(testbed.server())) {
       reader.store("counted", Worker.value());
       reader.read("counted", Worker::value);
-      Bench.commandsAtRest(counter);
+      Testbed.commandsWhenIdle(counter);
       counter.reset();
       for (int i = 0; i < calls; i++) {
         reader.read("counted", Worker::value);
       }
-      return Bench.commands(counter) / (double) calls;
+      return Testbed.commands(counter) / (double) calls;
     }
   }
 
-  private static Line herd(Bench bench) throws IOException, InterruptedException {
-    Scale scale = bench.scale();
-    List<WorkerProcess> fleet = bench.fleet(scale.processes());
+  private static ResultLine herd(Testbed testbed) throws IOException, InterruptedException {
+    Scale scale = testbed.scale();
+    List<WorkerProcess> fleet = testbed.fleet(scale.processes());
     for (WorkerProcess worker : fleet) {
-      for (Way way : SIDES) {
+      for (Contender contender : SIDES) {
         // Starts the application, so that all JVMs take part in the first herd.
-        Herds.run(bench, List.of(worker), way, 1, 0);
+        Herds.run(testbed, List.of(worker), contender, 1, 0);
       }
     }
     int ours = 0;
@@ -69,11 +73,13 @@ final class SpringAdoption {
       ours =
           Math.max(
               ours,
-              Herds.run(bench, fleet, Way.ADOPTED, scale.callers(), scale.loadMillis()).loads());
+              Herds.run(testbed, fleet, Contender.ADOPTED, scale.callers(), scale.loadMillis())
+                  .loads());
       theirs =
           Math.max(
               theirs,
-              Herds.run(bench, fleet, Way.ANNOTATED, scale.callers(), scale.loadMillis()).loads());
+              Herds.run(testbed, fleet, Contender.PLAIN_SPRING, scale.callers(), scale.loadMillis())
+                  .loads());
     }
     Pairs loads = new Pairs();
     loads.add(ours, theirs);

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class SpringClears {
   private static final int READS_PER_LOAD_TIME = 20;
-  private static final int WARM_ROUNDS = 5;
+  private static final int WARM_UP_ROUNDS = 5;
   private static final long SEED = 1;
 
   /** How often the cache is cleared. The labels assume a load time of 200 ms. */
@@ -52,7 +52,7 @@ final class SpringClears {
     Side(boolean withPaddock) {
       reader = new AnnotatedReader(server.uri(), withPaddock);
       writer = new AnnotatedReader(server.uri(), withPaddock);
-      for (int i = 0; i < WARM_ROUNDS; i++) {
+      for (int i = 0; i < WARM_UP_ROUNDS; i++) {
         new VersionedRow("warm-" + i).read(reader, loadNanos);
         writer.clear();
       }
@@ -90,18 +90,18 @@ final class SpringClears {
 
   private SpringClears(Scale scale) {
     this.loadNanos = MILLISECONDS.toNanos(scale.loadMillis());
-    this.reads = scale.stormKeys() / 4;
+    this.reads = scale.coldKeys() / 4;
   }
 
-  static List<Line> measure(Bench bench) throws InterruptedException {
-    List<Line> lines = new ArrayList<>();
+  static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
+    List<ResultLine> lines = new ArrayList<>();
     for (Rate rate : Rate.values()) {
-      lines.addAll(new SpringClears(bench.scale()).compare(rate));
+      lines.addAll(new SpringClears(testbed.scale()).compare(rate));
     }
     return lines;
   }
 
-  private List<Line> compare(Rate rate) throws InterruptedException {
+  private List<ResultLine> compare(Rate rate) throws InterruptedException {
     try (Side ours = new Side(true);
         Side plain = new Side(false)) {
       Timeline timeline = new Timeline();

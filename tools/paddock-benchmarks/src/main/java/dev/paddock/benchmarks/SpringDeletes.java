@@ -25,13 +25,13 @@ final class SpringDeletes {
     SAVE_AFTER_EVICTION("an eviction and a save", 2, 2);
 
     private final String label;
-    private final int fewestSaves;
-    private final int mostSaves;
+    private final int minSaves;
+    private final int maxSaves;
 
-    Change(String label, int fewestSaves, int mostSaves) {
+    Change(String label, int minSaves, int maxSaves) {
       this.label = label;
-      this.fewestSaves = fewestSaves;
-      this.mostSaves = mostSaves;
+      this.minSaves = minSaves;
+      this.maxSaves = maxSaves;
     }
 
     String label() {
@@ -39,30 +39,31 @@ final class SpringDeletes {
     }
   }
 
-  private final Bench bench;
+  private final Testbed testbed;
   private final long loadNanos;
   private final int keys;
 
-  private SpringDeletes(Bench bench) {
-    this.bench = bench;
-    this.loadNanos = MILLISECONDS.toNanos(bench.scale().loadMillis());
-    this.keys = bench.scale().fillKeys() / 5;
+  private SpringDeletes(Testbed testbed) {
+    this.testbed = testbed;
+    this.loadNanos = MILLISECONDS.toNanos(testbed.scale().loadMillis());
+    this.keys = testbed.scale().fillKeys() / 5;
   }
 
-  static List<Line> measure(Bench bench) throws InterruptedException {
-    SpringDeletes run = new SpringDeletes(bench);
-    String uri = bench.server().uri();
+  static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
+    SpringDeletes run = new SpringDeletes(testbed);
+    String uri = testbed.server().uri();
     try (AnnotatedReader ours = new AnnotatedReader(uri, true);
         AnnotatedReader plain = new AnnotatedReader(uri, false)) {
       // Connect first, so that the measured calls do not wait for a connection.
       List.of(ours, plain).forEach(each -> new VersionedRow("first").read(each, run.loadNanos));
-      List<Line> lines = new ArrayList<>();
+      List<ResultLine> lines = new ArrayList<>();
       for (Change change : Change.values()) {
         Timeline timeline = new Timeline();
         List<VersionedRow> ourRows = run.plan(timeline, change, ours, "adopted");
         List<VersionedRow> plainRows = run.plan(timeline, change, plain, "plain");
         timeline.play();
-        lines.add(Rows.oldKeys(change).ofCounts(old(ourRows, ours), old(plainRows, plain)));
+        lines.add(
+            Rows.oldKeys(change).ofCounts(countStale(ourRows, ours), countStale(plainRows, plain)));
       }
       return lines;
     }
@@ -80,7 +81,7 @@ final class SpringDeletes {
 
       long firstSave = cached + 3 * loadNanos;
       long due = firstSave;
-      int saves = random.nextInt(change.fewestSaves, change.mostSaves + 1);
+      int saves = random.nextInt(change.minSaves, change.maxSaves + 1);
       for (int save = 0; save < saves; save++) {
         boolean evicts = save == 0 && change == Change.SAVE_AFTER_EVICTION;
         timeline.at(due, () -> save(row, reader, evicts));
@@ -102,11 +103,11 @@ final class SpringDeletes {
     if (evicts) {
       reader.evict(row.key());
     } else {
-      bench.server().console().command("DEL", AnnotatedReader.KEY_PREFIX + row.key());
+      testbed.server().console().command("DEL", AnnotatedReader.KEY_PREFIX + row.key());
     }
   }
 
-  private static int old(List<VersionedRow> rows, AnnotatedReader reader) {
+  private static int countStale(List<VersionedRow> rows, AnnotatedReader reader) {
     return (int) rows.stream().filter(row -> row.read(reader, 0) < row.version()).count();
   }
 }

@@ -15,47 +15,48 @@ import org.springframework.data.redis.serializer.RedisSerializer;
 final class SpringMix {
   private static final int KEYS_PER_COMMAND = 500;
 
-  private final Bench bench;
+  private final Testbed testbed;
   private final WorkerProcess worker;
   private final int calls;
   private long seed;
 
-  private SpringMix(Bench bench, WorkerProcess worker) {
-    this.bench = bench;
+  private SpringMix(Testbed testbed, WorkerProcess worker) {
+    this.testbed = testbed;
     this.worker = worker;
-    this.calls = bench.scale().stormKeys();
+    this.calls = testbed.scale().coldKeys();
   }
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    try (WorkerProcess worker = bench.startWorker()) {
-      SpringMix run = new SpringMix(bench, worker);
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    try (WorkerProcess worker = testbed.startWorker()) {
+      SpringMix run = new SpringMix(testbed, worker);
       // The warm-up is long because only one call in twenty exercises the code for a miss.
-      run.compare(Mix.CPU_BOUND, 3 * bench.scale().fillPairs());
-      List<Line> lines = new ArrayList<>();
+      run.compare(Mix.CPU_BOUND, 3 * testbed.scale().fillPairs());
+      List<ResultLine> lines = new ArrayList<>();
       for (Mix mix : Mix.values()) {
-        lines.addAll(run.compare(mix, bench.scale().samples() * bench.scale().fillPairs()));
+        lines.addAll(run.compare(mix, testbed.scale().samples() * testbed.scale().fillPairs()));
       }
       return lines;
     } finally {
-      bench.server().console().command("FLUSHALL");
+      testbed.server().console().command("FLUSHALL");
     }
   }
 
-  private List<Line> compare(Mix mix, int pairs) throws InterruptedException {
-    bench.say("  " + mix.label());
+  private List<ResultLine> compare(Mix mix, int pairs) throws InterruptedException {
+    testbed.log("  " + mix.label());
     Pairs rates = new Pairs();
     Pairs loads = new Pairs();
     Pairs cpuMicros = new Pairs();
     for (int i = 0; i < pairs; i++) {
       seed++;
-      Report.Mixed ours = sample(mix, Way.ADOPTED);
-      Report.Mixed plain = sample(mix, Way.ANNOTATED);
+      Reply.MixResult ours = sample(mix, Contender.ADOPTED);
+      Reply.MixResult plain = sample(mix, Contender.PLAIN_SPRING);
       rates.add(calls * 1e9 / ours.nanos(), calls * 1e9 / plain.nanos());
       loads.add(100.0 * ours.loads() / calls, 100.0 * plain.loads() / calls);
       cpuMicros.add(ours.cpuNanos() / 1e3 / calls, plain.cpuNanos() / 1e3 / calls);
     }
     Rows.Traffic rows = Rows.traffic(mix);
-    List<Line> lines = new ArrayList<>(List.of(rows.rate().of(rates), rows.loads().of(loads)));
+    List<ResultLine> lines =
+        new ArrayList<>(List.of(rows.rate().of(rates), rows.loads().of(loads)));
     if (mix == Mix.CPU_BOUND) {
       lines.add(Rows.MIX_CPU.of(cpuMicros));
       lines.add(Rows.MIX_ADDED_CPU.of(cpuMicros.differences()));
@@ -63,14 +64,14 @@ final class SpringMix {
     return lines;
   }
 
-  private Report.Mixed sample(Mix mix, Way way) throws InterruptedException {
+  private Reply.MixResult sample(Mix mix, Contender contender) throws InterruptedException {
     resetCache();
-    worker.send(new Order.MixedCalls(way, mix, calls, seed));
-    return worker.await(Report.Mixed.class, Bench.LIMIT);
+    worker.send(new Request.MixedCalls(contender, mix, calls, seed));
+    return worker.await(Reply.MixResult.class, Testbed.TIMEOUT);
   }
 
   private void resetCache() {
-    RedisConsole redis = bench.server().console();
+    RedisConsole redis = testbed.server().console();
     redis.command("FLUSHALL");
     for (int first = 0; first < Mix.KEYS; first += KEYS_PER_COMMAND) {
       List<Object> command = new ArrayList<>(List.of("MSET"));

@@ -69,16 +69,18 @@ final class SpringOutboxWrites {
     }
   }
 
-  static Line measure(Bench bench, DataSource pool) {
-    Scale scale = bench.scale();
+  static ResultLine measure(Testbed testbed, DataSource pool) {
+    Scale scale = testbed.scale();
     // A sample spans several relay polls, so that it includes marking most of its rows.
-    long millis = scale.operationMillis() * 4;
+    long millis = scale.iterationMillis() * 4;
     Pairs pairs = new Pairs();
-    try (var adopted = start(bench, pool, true);
-        var plain = start(bench, pool, false)) {
+    try (var adopted = start(testbed, pool, true);
+        var plain = start(testbed, pool, false)) {
       Items ours = adopted.getBean(Items.class);
       Items theirs = plain.getBean(Items.class);
-      for (int i = -2 * OutboxWrites.WARM_ROUNDS; i < scale.samples() * scale.stormPairs(); i++) {
+      for (int i = -2 * OutboxWrites.WARM_UP_ROUNDS;
+          i < scale.samples() * scale.throughputPairs();
+          i++) {
         double outbox = micros(millis, id -> ours.update(id, false));
         awaitRelay(new JdbcTemplate(pool));
         double insert = micros(millis, id -> theirs.update(id, true));
@@ -91,8 +93,8 @@ final class SpringOutboxWrites {
   }
 
   private static AnnotationConfigApplicationContext start(
-      Bench bench, DataSource pool, boolean withPaddock) {
-    RedisURI address = RedisURI.create(bench.server().uri());
+      Testbed testbed, DataSource pool, boolean withPaddock) {
+    RedisURI address = RedisURI.create(testbed.server().uri());
     var context = new AnnotationConfigApplicationContext();
     context.registerBean(
         LettuceConnectionFactory.class,
@@ -126,7 +128,7 @@ final class SpringOutboxWrites {
   private static void awaitRelay(JdbcTemplate sql) {
     String marked =
         "SELECT COALESCE(MIN(state) > 1, FALSE) FROM paddock_outbox WHERE outbox_name LIKE ?";
-    long end = System.nanoTime() + Bench.LIMIT.toNanos();
+    long end = System.nanoTime() + Testbed.TIMEOUT.toNanos();
     while (!requireNonNull(sql.queryForObject(marked, Boolean.class, NAME + "%"))) {
       if (System.nanoTime() - end > 0) {
         throw new BenchmarkException("the outbox has not delivered its rows", null);

@@ -36,18 +36,24 @@ final class SpringRefresh {
     this.scale = scale;
   }
 
-  static List<Line> measure(Bench bench) throws IOException, InterruptedException {
-    List<Line> lines = new ArrayList<>(new SpringRefresh(bench.scale()).compare(bench));
-    try (WorkerProcess worker = bench.startWorker()) {
-      SpringAdoption.warm(bench, worker, Way.ADOPTED_REFRESHING);
+  static List<ResultLine> measure(Testbed testbed) throws IOException, InterruptedException {
+    List<ResultLine> lines = new ArrayList<>(new SpringRefresh(testbed.scale()).compare(testbed));
+    try (WorkerProcess worker = testbed.startWorker()) {
+      SpringAdoption.warmUp(testbed, worker, Contender.ADOPTED_REFRESHING);
       lines.add(
           Rows.REFRESHING_HIT.of(
-              Throughput.compare(bench, worker, Way.ADOPTED_REFRESHING, Way.ANNOTATED, 16, false)));
+              Throughput.compare(
+                  testbed,
+                  worker,
+                  Contender.ADOPTED_REFRESHING,
+                  Contender.PLAIN_SPRING,
+                  16,
+                  false)));
     }
     return lines;
   }
 
-  private List<Line> compare(Bench bench) throws InterruptedException {
+  private List<ResultLine> compare(Testbed testbed) throws InterruptedException {
     Duration ttl = Duration.ofMillis(LOADS_PER_TTL * scale.loadMillis());
     try (ZipfFleet baseline = new ZipfFleet(scale, ttl, Map.of());
         ZipfFleet nearExpiry = new ZipfFleet(scale, ttl, NEAR_EXPIRY);
@@ -62,7 +68,7 @@ final class SpringRefresh {
       ZipfFleet.Counts without = baseline.finish();
       ZipfFleet.Counts near = nearExpiry.finish();
       ZipfFleet.Counts at = atFraction.finish();
-      bench.say(
+      testbed.log(
           "  without: "
               + without
               + "\n  "
@@ -73,7 +79,7 @@ final class SpringRefresh {
               + AT_FRACTION
               + ": "
               + at);
-      List<Line> lines = new ArrayList<>(lines(Rows.EARLY_REFRESH, near, without));
+      List<ResultLine> lines = new ArrayList<>(lines(Rows.EARLY_REFRESH, near, without));
       lines.addAll(lines(Rows.EARLY_REFRESH_AT, at, without));
       return lines;
     }
@@ -95,7 +101,7 @@ final class SpringRefresh {
     }
   }
 
-  private static List<Line> lines(
+  private static List<ResultLine> lines(
       Rows.Refresh rows, ZipfFleet.Counts with, ZipfFleet.Counts without) {
     return List.of(
         rows.waits().ofCounts(with.hotWaits(), without.hotWaits()),

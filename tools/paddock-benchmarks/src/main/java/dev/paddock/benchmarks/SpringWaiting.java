@@ -27,12 +27,12 @@ final class SpringWaiting {
   private static final int OUTAGE_KEYS = 5;
 
   /** How many times longer a sample is than a hit sample. It must span many expiries and loads. */
-  private static final int SAMPLE_LENGTH = 25;
+  private static final int SAMPLE_LENGTH_FACTOR = 25;
 
-  private static final Duration PATIENT = Duration.ofMinutes(1);
-  private static final Duration IMPATIENT = Duration.ofSeconds(1);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
-  private interface Request {
+  private interface WebRequest {
     void run(int thread) throws Exception;
   }
 
@@ -43,31 +43,31 @@ final class SpringWaiting {
 
   private SpringWaiting(Scale scale) {
     this.scale = scale;
-    this.sampleMillis = SAMPLE_LENGTH * scale.sliceMillis();
+    this.sampleMillis = SAMPLE_LENGTH_FACTOR * scale.sampleMillis();
   }
 
-  static List<Line> measure(Bench bench) throws InterruptedException {
-    SpringWaiting run = new SpringWaiting(bench.scale());
-    List<Line> lines = new ArrayList<>();
-    try (WebShop ours = new WebShop(bench.server().port(), true, PATIENT);
-        WebShop plain = new WebShop(bench.server().port(), false, PATIENT)) {
-      bench.say("  open-in-view");
+  static List<ResultLine> measure(Testbed testbed) throws InterruptedException {
+    SpringWaiting run = new SpringWaiting(testbed.scale());
+    List<ResultLine> lines = new ArrayList<>();
+    try (WebShop ours = new WebShop(testbed.server().port(), true, LONG_TIMEOUT);
+        WebShop plain = new WebShop(testbed.server().port(), false, LONG_TIMEOUT)) {
+      testbed.log("  open-in-view");
       lines.addAll(run.openInView(ours, plain));
-      bench.say("  never-cached results");
+      testbed.log("  never-cached results");
       lines.add(run.neverCached(ours, plain));
     }
-    bench.say("  hung Redis");
+    testbed.log("  hung Redis");
     lines.addAll(run.hungRedis());
     return lines;
   }
 
-  private List<Line> openInView(WebShop ours, WebShop plain) throws InterruptedException {
-    Request protectedPage = thread -> ours.page(thread % 2 == 0);
-    Request plainPage = thread -> plain.page(thread % 2 == 0);
-    long ourErrors = traffic(WEB_THREADS, scale.warmMillis(), protectedPage).errors();
-    long plainErrors = traffic(WEB_THREADS, scale.warmMillis(), plainPage).errors();
+  private List<ResultLine> openInView(WebShop ours, WebShop plain) throws InterruptedException {
+    WebRequest protectedPage = thread -> ours.page(thread % 2 == 0);
+    WebRequest plainPage = thread -> plain.page(thread % 2 == 0);
+    long ourErrors = traffic(WEB_THREADS, scale.warmUpMillis(), protectedPage).errors();
+    long plainErrors = traffic(WEB_THREADS, scale.warmUpMillis(), plainPage).errors();
     Pairs rates = new Pairs();
-    for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
+    for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
       Sample with = traffic(WEB_THREADS, sampleMillis, protectedPage);
       Sample without = traffic(WEB_THREADS, sampleMillis, plainPage);
       rates.add(with.perSecond(), without.perSecond());
@@ -80,9 +80,9 @@ final class SpringWaiting {
   }
 
   /** Measures uncacheable results. Each sample uses a new key, which Paddock must learn about. */
-  private Line neverCached(WebShop ours, WebShop plain) throws InterruptedException {
+  private ResultLine neverCached(WebShop ours, WebShop plain) throws InterruptedException {
     Pairs rates = new Pairs();
-    for (int i = 0; i < scale.samples() * scale.stormPairs(); i++) {
+    for (int i = 0; i < scale.samples() * scale.throughputPairs(); i++) {
       int key = i;
       Sample with = traffic(QUOTE_THREADS, sampleMillis, t -> ours.quote(key, scale.loadMillis()));
       Sample without =
@@ -95,29 +95,29 @@ final class SpringWaiting {
     return Rows.NEVER_CACHED.of(rates);
   }
 
-  private List<Line> hungRedis() throws InterruptedException {
+  private List<ResultLine> hungRedis() throws InterruptedException {
     Outage ours = outage(true);
     Outage plain = outage(false);
     Pairs millis = new Pairs();
-    millis.add(ours.laterMillis(), plain.laterMillis());
+    millis.add(ours.secondHerdMillis(), plain.secondHerdMillis());
     return List.of(
         Rows.HUNG_REDIS_LOADS.ofCounts(ours.loads(), plain.loads()),
         Rows.HUNG_REDIS_CALL.of(millis));
   }
 
-  private record Outage(int loads, double laterMillis) {}
+  private record Outage(int loads, double secondHerdMillis) {}
 
   /** Freezes Redis and runs two herds. The first runs into the timeouts; the second is timed. */
   private Outage outage(boolean withPaddock) throws InterruptedException {
     try (RedisServerProcess server = RedisServerProcess.start();
-        WebShop shop = new WebShop(server.port(), withPaddock, IMPATIENT)) {
+        WebShop shop = new WebShop(server.port(), withPaddock, SHORT_TIMEOUT)) {
       shop.post(-1, 0);
       server.pause();
       try {
         herd(shop, 0);
         long start = System.nanoTime();
         herd(shop, OUTAGE_KEYS);
-        return new Outage(shop.mostLoadsOfAPost(), (System.nanoTime() - start) / 1e6);
+        return new Outage(shop.maxLoadsPerPost(), (System.nanoTime() - start) / 1e6);
       } finally {
         server.resume();
       }
@@ -125,14 +125,14 @@ final class SpringWaiting {
   }
 
   private void herd(WebShop shop, int firstKey) throws InterruptedException {
-    Request read = thread -> shop.post(firstKey + thread % OUTAGE_KEYS, scale.loadMillis());
+    WebRequest read = thread -> shop.post(firstKey + thread % OUTAGE_KEYS, scale.loadMillis());
     if (traffic(OUTAGE_CALLERS, 0, read).errors() > 0) {
       throw new BenchmarkException("a call failed in spite of a lenient error handler", null);
     }
   }
 
   /** Starts all threads together. Each repeats the request for {@code millis}, at least once. */
-  private static Sample traffic(int threads, long millis, Request request)
+  private static Sample traffic(int threads, long millis, WebRequest request)
       throws InterruptedException {
     LongAdder served = new LongAdder();
     LongAdder errors = new LongAdder();
@@ -158,7 +158,8 @@ final class SpringWaiting {
     ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {
       long nanos = 0;
-      for (Future<Long> caller : pool.invokeAll(callers, Bench.LIMIT.toMillis(), MILLISECONDS)) {
+      for (Future<Long> caller :
+          pool.invokeAll(callers, Testbed.TIMEOUT.toMillis(), MILLISECONDS)) {
         nanos = Math.max(nanos, caller.get());
       }
       return new Sample(served.sum() * 1e9 / nanos, errors.sum());

@@ -20,32 +20,32 @@ final class Table {
   private Table() {}
 
   /** Formats the headline results first, and then all others grouped by benchmark. */
-  static String draw(List<Line> lines) {
+  static String draw(List<ResultLine> lines) {
     List<String> text = new ArrayList<>();
     text.add(
         String.format(
             LAYOUT, "benchmark", "Paddock", "baseline", "ratio", "95% interval", "target", "met"));
-    if (lines.stream().anyMatch(KeyResult::includes)) {
+    if (lines.stream().anyMatch(HeadlineResult::includes)) {
       text.add(RULE);
     }
-    for (KeyResult result : KeyResult.ALL) {
+    for (HeadlineResult result : HeadlineResult.ALL) {
       result.in(lines).ifPresent(line -> text.add(row(result.description(), line)));
     }
-    String figure = "";
-    for (Line line : lines) {
-      if (KeyResult.includes(line)) {
+    String benchmark = "";
+    for (ResultLine line : lines) {
+      if (HeadlineResult.includes(line)) {
         continue;
       }
-      if (!line.figure().equals(figure)) {
+      if (!line.benchmark().equals(benchmark)) {
         text.add(RULE);
-        figure = line.figure();
+        benchmark = line.benchmark();
       }
       text.add(row(name(line), line));
     }
     return String.join("\n", text) + "\n";
   }
 
-  private static String row(String name, Line line) {
+  private static String row(String name, ResultLine line) {
     String target = line.target() == null ? "-" : UNRESOLVED;
     String met = "-";
     if (line.hasVerdict()) {
@@ -57,21 +57,21 @@ final class Table {
         + (line.showsNoDifference() ? " (" + NO_DIFFERENCE + ")" : "");
   }
 
-  static String name(Line line) {
-    return line.figure() + ": " + line.label();
+  static String name(ResultLine line) {
+    return line.benchmark() + ": " + line.label();
   }
 
-  static String paddock(Line line) {
+  static String paddock(ResultLine line) {
     return Rows.isBaselineOnly(line) ? "-" : value(line.paddock(), line.unit());
   }
 
-  static String baseline(Line line) {
+  static String baseline(ResultLine line) {
     return Rows.isBaselineOnly(line)
         ? value(line.paddock(), line.unit())
-        : value(line.bound(), line.unit());
+        : value(line.baseline(), line.unit());
   }
 
-  static String interval(Line line) {
+  static String interval(ResultLine line) {
     Interval interval = line.interval();
     if (interval == null || !interval.hasWidth()) {
       return "-";
@@ -82,14 +82,14 @@ final class Table {
   }
 
   /** Adds digits where rounding would make a missed target look met. */
-  static String ratio(Line line) {
+  static String ratio(ResultLine line) {
     String rounded = ratio(line.ratio());
     Target target = line.target();
     boolean hidesMiss =
         line.missed()
             && target != null
-            && target.of() == Target.Of.RATIO
-            && target.isReached(Double.parseDouble(rounded));
+            && target.of() == Target.Quantity.RATIO
+            && target.isMetBy(Double.parseDouble(rounded));
     return hidesMiss ? String.format(Locale.ROOT, "%.4f", line.ratio()) : rounded;
   }
 

@@ -7,44 +7,46 @@ package dev.paddock.benchmarks;
 import java.math.BigDecimal;
 
 /** An inclusive limit that a result should meet. */
-record Target(Of of, Sense sense, double limit) {
+record Target(Quantity of, Direction sense, double limit) {
   /** The quantity that is compared with the limit. */
-  enum Of {
+  enum Quantity {
     /** Paddock's own value. */
     VALUE,
     /** Paddock's value divided by the baseline's. */
     RATIO
   }
 
-  enum Sense {
+  enum Direction {
     AT_MOST,
     AT_LEAST
   }
 
   static Target ratioAtMost(double limit) {
-    return new Target(Of.RATIO, Sense.AT_MOST, limit);
+    return new Target(Quantity.RATIO, Direction.AT_MOST, limit);
   }
 
   static Target ratioAtLeast(double limit) {
-    return new Target(Of.RATIO, Sense.AT_LEAST, limit);
+    return new Target(Quantity.RATIO, Direction.AT_LEAST, limit);
   }
 
   static Target atMost(double limit) {
-    return new Target(Of.VALUE, Sense.AT_MOST, limit);
+    return new Target(Quantity.VALUE, Direction.AT_MOST, limit);
   }
 
-  boolean isReached(double value) {
-    return sense == Sense.AT_MOST ? value <= limit : value >= limit;
+  boolean isMetBy(double value) {
+    return sense == Direction.AT_MOST ? value <= limit : value >= limit;
   }
 
   @Override
   public String toString() {
-    return (of == Of.RATIO ? "ratio " : "") + (sense == Sense.AT_MOST ? "<= " : ">= ") + number();
+    return (of == Quantity.RATIO ? "ratio " : "")
+        + (sense == Direction.AT_MOST ? "<= " : ">= ")
+        + number();
   }
 
   /** Returns the short form for the documentation, such as ≤1.2× for a ratio. */
   String symbol() {
-    return (sense == Sense.AT_MOST ? "≤" : "≥") + number() + (of == Of.RATIO ? "×" : "");
+    return (sense == Direction.AT_MOST ? "≤" : "≥") + number() + (of == Quantity.RATIO ? "×" : "");
   }
 
   private String number() {

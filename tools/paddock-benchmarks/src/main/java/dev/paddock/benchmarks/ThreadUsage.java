@@ -12,18 +12,18 @@ import java.util.Map;
 /** Sums the CPU time and allocation of this JVM's Java threads, which excludes the JIT and GC. */
 final class ThreadUsage {
   /** Keeps the last reading of threads that have ended, so that the totals never fall. */
-  private final Map<Long, Report.Used> byThread = new HashMap<>();
+  private final Map<Long, Reply.Usage> byThread = new HashMap<>();
 
-  Report.Used total() {
+  Reply.Usage total() {
     ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     for (long id : threads.getAllThreadIds()) {
-      var used = new Report.Used(threads.getThreadCpuTime(id), threads.getThreadAllocatedBytes(id));
+      var used = new Reply.Usage(threads.getThreadCpuTime(id), threads.getThreadAllocatedBytes(id));
       if (used.cpuNanos() >= 0 && used.allocatedBytes() >= 0) {
         byThread.put(id, used);
       }
     }
-    return new Report.Used(
-        byThread.values().stream().mapToLong(Report.Used::cpuNanos).sum(),
-        byThread.values().stream().mapToLong(Report.Used::allocatedBytes).sum());
+    return new Reply.Usage(
+        byThread.values().stream().mapToLong(Reply.Usage::cpuNanos).sum(),
+        byThread.values().stream().mapToLong(Reply.Usage::allocatedBytes).sum());
   }
 }

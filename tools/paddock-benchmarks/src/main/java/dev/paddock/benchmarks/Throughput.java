@@ -9,66 +9,78 @@ import java.util.List;
 
 /** Measures cache hits per second. */
 final class Throughput {
-  private static final int WARM_ROUNDS = 3;
-  private static final int WARM_THREADS = 4;
+  private static final int WARM_UP_ROUNDS = 3;
+  private static final int WARM_UP_THREADS = 4;
   private static final int HOT_THREADS = 64;
 
   private Throughput() {}
 
-  static List<Line> hit(Bench bench) throws IOException, InterruptedException {
-    try (WorkerProcess worker = bench.startWorker()) {
-      warm(worker, Way.PADDOCK, Way.PLAIN, bench.scale().warmMillis());
+  static List<ResultLine> hit(Testbed testbed) throws IOException, InterruptedException {
+    try (WorkerProcess worker = testbed.startWorker()) {
+      warmUp(worker, Contender.PADDOCK, Contender.PLAIN_GET, testbed.scale().warmUpMillis());
       return List.of(
-          Rows.HIT_1.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, 1, false)),
-          Rows.HIT_16.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, 16, false)),
-          Rows.HIT_64.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, 64, false)));
+          Rows.HIT_1.of(compare(testbed, worker, Contender.PADDOCK, Contender.PLAIN_GET, 1, false)),
+          Rows.HIT_16.of(
+              compare(testbed, worker, Contender.PADDOCK, Contender.PLAIN_GET, 16, false)),
+          Rows.HIT_64.of(
+              compare(testbed, worker, Contender.PADDOCK, Contender.PLAIN_GET, 64, false)));
     }
   }
 
-  static List<Line> hotKey(Bench bench) throws IOException, InterruptedException {
-    try (WorkerProcess worker = bench.startWorker()) {
+  static List<ResultLine> hotKey(Testbed testbed) throws IOException, InterruptedException {
+    try (WorkerProcess worker = testbed.startWorker()) {
       return List.of(
-          Rows.HOT_KEY.of(compare(bench, worker, Way.PADDOCK, Way.PLAIN, HOT_THREADS, true)));
+          Rows.HOT_KEY.of(
+              compare(testbed, worker, Contender.PADDOCK, Contender.PLAIN_GET, HOT_THREADS, true)));
     }
   }
 
   /** Measures Jedis. One thread cannot amortize Paddock's overhead, so its target is lower. */
-  static List<Line> jedis(Bench bench) throws IOException, InterruptedException {
-    try (WorkerProcess worker = bench.startWorker()) {
+  static List<ResultLine> jedis(Testbed testbed) throws IOException, InterruptedException {
+    try (WorkerProcess worker = testbed.startWorker()) {
       return List.of(
-          Rows.JEDIS_1.of(compare(bench, worker, Way.JEDIS, Way.SOCKET, 1, false)),
-          Rows.JEDIS_16.of(compare(bench, worker, Way.JEDIS, Way.SOCKET, 16, false)),
-          Rows.JEDIS_VS_LETTUCE.of(compare(bench, worker, Way.JEDIS, Way.PLAIN, 1, false)));
+          Rows.JEDIS_1.of(
+              compare(testbed, worker, Contender.JEDIS, Contender.PLAIN_JEDIS, 1, false)),
+          Rows.JEDIS_16.of(
+              compare(testbed, worker, Contender.JEDIS, Contender.PLAIN_JEDIS, 16, false)),
+          Rows.JEDIS_VS_LETTUCE.of(
+              compare(testbed, worker, Contender.JEDIS, Contender.PLAIN_GET, 1, false)));
     }
   }
 
   /** Warms up with several threads, because one makes too few calls for the JIT to finish. */
-  static void warm(WorkerProcess worker, Way way, Way baseline, long millis)
+  static void warmUp(WorkerProcess worker, Contender contender, Contender baseline, long millis)
       throws InterruptedException {
-    for (int i = 0; i < WARM_ROUNDS; i++) {
-      slice(worker, way, WARM_THREADS, false, millis);
-      slice(worker, baseline, WARM_THREADS, false, millis);
+    for (int i = 0; i < WARM_UP_ROUNDS; i++) {
+      measureHits(worker, contender, WARM_UP_THREADS, false, millis);
+      measureHits(worker, baseline, WARM_UP_THREADS, false, millis);
     }
   }
 
   static Pairs compare(
-      Bench bench, WorkerProcess worker, Way way, Way bound, int threads, boolean oneKey)
+      Testbed testbed,
+      WorkerProcess worker,
+      Contender contender,
+      Contender baseline,
+      int threads,
+      boolean oneKey)
       throws InterruptedException {
-    Scale scale = bench.scale();
-    slice(worker, way, threads, oneKey, scale.warmMillis());
-    slice(worker, bound, threads, oneKey, scale.warmMillis());
+    Scale scale = testbed.scale();
+    measureHits(worker, contender, threads, oneKey, scale.warmUpMillis());
+    measureHits(worker, baseline, threads, oneKey, scale.warmUpMillis());
     Pairs pairs = new Pairs();
     for (int i = 0; i < scale.samples() * scale.hitPairs(); i++) {
-      double ours = slice(worker, way, threads, oneKey, scale.sliceMillis());
-      pairs.add(ours, slice(worker, bound, threads, oneKey, scale.sliceMillis()));
+      double ours = measureHits(worker, contender, threads, oneKey, scale.sampleMillis());
+      pairs.add(ours, measureHits(worker, baseline, threads, oneKey, scale.sampleMillis()));
     }
     return pairs;
   }
 
-  static double slice(WorkerProcess worker, Way way, int threads, boolean oneKey, long millis)
+  static double measureHits(
+      WorkerProcess worker, Contender contender, int threads, boolean oneKey, long millis)
       throws InterruptedException {
-    worker.send(new Order.Slice(way, threads, oneKey, millis));
-    Report.Sliced slice = worker.await(Report.Sliced.class, Bench.LIMIT);
-    return slice.reads() * 1e9 / slice.nanos();
+    worker.send(new Request.Hits(contender, threads, oneKey, millis));
+    Reply.HitCount hits = worker.await(Reply.HitCount.class, Testbed.TIMEOUT);
+    return hits.reads() * 1e9 / hits.nanos();
   }
 }

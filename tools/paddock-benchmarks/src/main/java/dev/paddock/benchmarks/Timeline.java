@@ -37,12 +37,12 @@ final class Timeline {
         ends.add(threads.submit(call.action));
       }
       for (Future<?> end : ends) {
-        end.get(Bench.LIMIT.toNanos(), NANOSECONDS);
+        end.get(Testbed.TIMEOUT.toNanos(), NANOSECONDS);
       }
     } catch (ExecutionException e) {
       throw new BenchmarkException("a call failed: " + e.getCause(), e.getCause());
     } catch (TimeoutException e) {
-      throw new BenchmarkException("a call did not end within " + Bench.LIMIT, e);
+      throw new BenchmarkException("a call did not end within " + Testbed.TIMEOUT, e);
     } finally {
       threads.shutdownNow();
     }

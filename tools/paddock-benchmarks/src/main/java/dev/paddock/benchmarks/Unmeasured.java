@@ -4,5 +4,7 @@
  */
 package dev.paddock.benchmarks;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 /** A benchmark that failed or was skipped. */
-record Unmeasured(String figure, String reason) {}
+record Unmeasured(@JsonProperty("figure") String benchmark, String reason) {}

@@ -152,7 +152,7 @@ final class WebShop implements AutoCloseable {
     }
   }
 
-  int mostLoadsOfAPost() {
+  int maxLoadsPerPost() {
     return postLoads.values().stream().mapToInt(Integer::intValue).max().orElse(0);
   }
 

@@ -40,20 +40,20 @@ import org.jspecify.annotations.Nullable;
 final class Worker implements AutoCloseable {
   static final int VALUE_BYTES = 200;
 
-  private static final int OPEN_READS = 256;
+  private static final int MAX_CONCURRENT_READS = 256;
   private static final long REPORT_DELAY_MILLIS = 30;
-  private static final long LATE_MILLIS = 50;
-  private static final long SETTLE_MILLIS = 200;
-  private static final int SETTLE_LOOKS = 40;
-  private static final int SETTLED_LOOKS = 4;
-  private static final long SETTLED_BYTES = 16_384;
+  private static final long RACE_WAIT_MILLIS = 50;
+  private static final long GC_INTERVAL_MILLIS = 200;
+  private static final int MAX_GC_RUNS = 40;
+  private static final int STABLE_GC_RUNS = 4;
+  private static final long HEAP_TOLERANCE_BYTES = 16_384;
 
   private final String uri;
-  private final Map<Way, Reader> readers = new EnumMap<>(Way.class);
-  private final Map<Way, Locker> lockers = new EnumMap<>(Way.class);
+  private final Map<Contender, Reader> readers = new EnumMap<>(Contender.class);
+  private final Map<Contender, Locker> lockers = new EnumMap<>(Contender.class);
   private final ThreadUsage usage = new ThreadUsage();
 
-  private @Nullable Quorum quorum;
+  private @Nullable RedlockBenchmark redlock;
 
   /** The caller threads. They are kept alive because {@link CpuClock} only counts live threads. */
   private final ExecutorService threads =
@@ -70,8 +70,8 @@ final class Worker implements AutoCloseable {
       pool.setKeepAliveTime(1, TimeUnit.HOURS);
     }
     // Connect now, so that the first herd does not include the time to connect.
-    reader(Way.PADDOCK);
-    reader(Way.BARE);
+    reader(Contender.PADDOCK);
+    reader(Contender.SINGLE_FLIGHT);
   }
 
   static byte[] value() {
@@ -80,28 +80,28 @@ final class Worker implements AutoCloseable {
     return value;
   }
 
-  static Reader open(Way way, String uri) {
-    return switch (way) {
+  static Reader open(Contender contender, String uri) {
+    return switch (contender) {
       case PADDOCK -> new PaddockReader(LettuceRedis.connect(uri));
       case UNCACHED -> new UncachedReader();
-      case PLAIN -> new PlainReader(uri);
-      case BARE -> new BareReader(uri);
-      case STEPS -> new StepsReader(uri);
-      case OWN_SCRIPTS -> new OwnScriptsReader(uri);
-      case RECIPE -> new RecipeReader(uri);
+      case PLAIN_GET -> new PlainReader(uri);
+      case SINGLE_FLIGHT -> new SingleFlightReader(uri);
+      case THREE_COMMANDS -> new ThreeCommandReader(uri);
+      case SCRIPTS_ONLY -> new PaddockScriptsReader(uri);
+      case POLLING_LOCK -> new PollingLockReader(uri);
       case JEDIS -> new PaddockReader(JedisRedis.connect(uri));
-      case SOCKET -> new SocketReader(uri);
+      case PLAIN_JEDIS -> new SocketReader(uri);
       case PADDOCK_NEAR -> PaddockReader.near(LettuceRedis.connect(uri));
       case CAFFEINE -> new CaffeineReader();
       case SPRING -> new SpringReader(uri, false);
       case SPRING_LOCKING -> new SpringReader(uri, true);
-      case ANNOTATED -> new AnnotatedReader(uri, false);
+      case PLAIN_SPRING -> new AnnotatedReader(uri, false);
       case ADOPTED -> new AnnotatedReader(uri, true);
       case ADOPTED_REFRESHING ->
           new AnnotatedReader(
               uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), SpringRefresh.NEAR_EXPIRY);
       case OBSERVED -> AnnotatedReader.withProtection(uri, "observe");
-      case SWITCHED_OFF -> AnnotatedReader.withProtection(uri, "off");
+      case UNPROTECTED -> AnnotatedReader.withProtection(uri, "off");
       case MINIMAL_WRITER -> AnnotatedReader.withMinimalWriter(uri);
       case REDISSON -> new RedissonReader(uri);
       case REDISSON_NEAR -> new RedissonNearReader(uri);
@@ -110,64 +110,64 @@ final class Worker implements AutoCloseable {
     };
   }
 
-  private Reader reader(Way way) {
-    return readers.computeIfAbsent(way, each -> open(each, uri));
+  private Reader reader(Contender contender) {
+    return readers.computeIfAbsent(contender, each -> open(each, uri));
   }
 
-  private Locker locker(Way way) {
+  private Locker locker(Contender contender) {
     return lockers.computeIfAbsent(
-        way,
+        contender,
         each ->
             switch (each) {
               case PADDOCK -> new PaddockLocker(uri);
-              case RECIPE -> new RecipeLocker(uri);
+              case POLLING_LOCK -> new PollingLocker(uri);
               default -> throw new IllegalArgumentException("locks are not supported by " + each);
             });
   }
 
-  Report carryOut(Order order) {
+  Reply execute(Request request) {
     try {
-      if (order instanceof Order.Slice slice) {
-        return slice(slice);
-      } else if (order instanceof Order.Burst burst) {
-        return Bursts.run((AsyncReader) reader(burst.way()), burst);
-      } else if (order instanceof Order.Fills fills) {
-        return fills(fills, reader(fills.way())::read);
-      } else if (order instanceof Order.Absences absences) {
-        Order.Fills reads = absences.reads();
-        return fills(reads, ((AnnotatedReader) reader(reads.way()))::readAbsent);
-      } else if (order instanceof Order.Writes writes) {
-        return writes(writes, (AnnotatedReader) reader(writes.way()));
-      } else if (order instanceof Order.MixedCalls mixed) {
-        return mixed(mixed, (AnnotatedReader) reader(mixed.way()));
-      } else if (order instanceof Order.Usage) {
+      if (request instanceof Request.Hits hits) {
+        return measureHits(hits);
+      } else if (request instanceof Request.Burst burst) {
+        return Bursts.run((AsyncReader) reader(burst.contender()), burst);
+      } else if (request instanceof Request.Fills fills) {
+        return fills(fills, reader(fills.contender())::read);
+      } else if (request instanceof Request.AbsentReads absences) {
+        Request.Fills reads = absences.reads();
+        return fills(reads, ((AnnotatedReader) reader(reads.contender()))::readAbsent);
+      } else if (request instanceof Request.Writes writes) {
+        return writes(writes, (AnnotatedReader) reader(writes.contender()));
+      } else if (request instanceof Request.MixedCalls mixed) {
+        return runMix(mixed, (AnnotatedReader) reader(mixed.contender()));
+      } else if (request instanceof Request.Usage) {
         return usage.total();
-      } else if (order instanceof Order.Clear clear) {
-        return clear((AnnotatedReader) reader(clear.way()));
-      } else if (order instanceof Order.Herd herd) {
+      } else if (request instanceof Request.Clear clear) {
+        return clear((AnnotatedReader) reader(clear.contender()));
+      } else if (request instanceof Request.Herd herd) {
         return herd(herd);
-      } else if (order instanceof Order.Late late) {
-        return late(late);
-      } else if (order instanceof Order.Rest rest) {
-        return rest(rest);
-      } else if (order instanceof Order.Alone alone) {
-        return alone(alone);
-      } else if (order instanceof Order.Contend contend) {
-        return contend(contend);
-      } else if (order instanceof Order.Majority majority) {
-        return majority(majority);
+      } else if (request instanceof Request.InvalidateDuringLoad race) {
+        return invalidateDuringLoad(race);
+      } else if (request instanceof Request.MeasureHeap heap) {
+        return measureHeap(heap);
+      } else if (request instanceof Request.UncontendedLock uncontendedLock) {
+        return uncontendedLock(uncontendedLock);
+      } else if (request instanceof Request.ContendedLock contendedLock) {
+        return contendedLock(contendedLock);
+      } else if (request instanceof Request.Redlock majority) {
+        return measureRedlock(majority);
       }
-      throw new IllegalArgumentException("unknown request: " + order);
+      throw new IllegalArgumentException("unknown request: " + request);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new Report.Failed("interrupted");
+      return new Reply.Failed("interrupted");
     } catch (Exception e) {
-      return new Report.Failed(e.toString());
+      return new Reply.Failed(e.toString());
     }
   }
 
   /** Runs the tasks concurrently, and rethrows the first failure in list order. */
-  private void together(List<Callable<Void>> tasks) throws Exception {
+  private void runConcurrently(List<Callable<Void>> tasks) throws Exception {
     List<Future<Void>> ends = new ArrayList<>();
     for (Callable<Void> task : tasks) {
       ends.add(threads.submit(task));
@@ -181,9 +181,9 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  private Report slice(Order.Slice order) throws Exception {
-    if (!(reader(order.way()) instanceof StoringReader reader)) {
-      throw new IllegalArgumentException("hits are not supported by " + order.way());
+  private Reply measureHits(Request.Hits request) throws Exception {
+    if (!(reader(request.contender()) instanceof StoringReader reader)) {
+      throw new IllegalArgumentException("hits are not supported by " + request.contender());
     }
     Reader.Source none =
         () -> {
@@ -191,12 +191,12 @@ final class Worker implements AutoCloseable {
         };
     CountDownLatch go = new CountDownLatch(1);
     AtomicBoolean over = new AtomicBoolean();
-    long[] reads = new long[order.threads()];
-    long[] endNanos = new long[order.threads()];
+    long[] reads = new long[request.threads()];
+    long[] endNanos = new long[request.threads()];
     List<Callable<Void>> tasks = new ArrayList<>();
-    for (int i = 0; i < order.threads(); i++) {
+    for (int i = 0; i < request.threads(); i++) {
       int mine = i;
-      String key = order.oneKey() ? "hot" : "hit-" + mine;
+      String key = request.oneKey() ? "hot" : "hit-" + mine;
       reader.store(key, value());
       tasks.add(
           () -> {
@@ -219,68 +219,68 @@ final class Worker implements AutoCloseable {
         () -> {
           startNanos[0] = System.nanoTime();
           go.countDown();
-          TimeUnit.MILLISECONDS.sleep(order.millis());
+          TimeUnit.MILLISECONDS.sleep(request.millis());
           over.set(true);
           return null;
         });
-    together(tasks);
+    runConcurrently(tasks);
     long lastNanos = startNanos[0];
     for (long end : endNanos) {
       lastNanos = Math.max(lastNanos, end);
     }
-    return new Report.Sliced(Arrays.stream(reads).sum(), lastNanos - startNanos[0]);
+    return new Reply.HitCount(Arrays.stream(reads).sum(), lastNanos - startNanos[0]);
   }
 
   private interface ColdRead {
     void read(String key, Reader.Source source) throws Exception;
   }
 
-  private Report fills(Order.Fills order, ColdRead reader) throws Exception {
+  private Reply fills(Request.Fills request, ColdRead reader) throws Exception {
     AtomicInteger loads = new AtomicInteger();
     Reader.Source source =
         () -> {
           loads.incrementAndGet();
-          park(order.loadMicros());
+          park(request.loadMicros());
           return value();
         };
     AtomicInteger next = new AtomicInteger();
-    double[] nanos = new double[order.count()];
+    double[] nanos = new double[request.count()];
     List<Callable<Void>> tasks = new ArrayList<>();
-    for (int i = 0; i < order.threads(); i++) {
+    for (int i = 0; i < request.threads(); i++) {
       tasks.add(
           () -> {
-            for (int n = next.getAndIncrement(); n < order.count(); n = next.getAndIncrement()) {
+            for (int n = next.getAndIncrement(); n < request.count(); n = next.getAndIncrement()) {
               long start = System.nanoTime();
-              reader.read(order.prefix() + n, source);
+              reader.read(request.prefix() + n, source);
               nanos[n] = System.nanoTime() - start;
             }
             return null;
           });
     }
     long start = System.nanoTime();
-    together(tasks);
+    runConcurrently(tasks);
     long all = System.nanoTime() - start;
-    if (loads.get() != order.count()) {
-      throw new IllegalStateException(loads.get() + " loads of " + order.count() + " cold keys");
+    if (loads.get() != request.count()) {
+      throw new IllegalStateException(loads.get() + " loads of " + request.count() + " cold keys");
     }
-    return new Report.Filled(all, Pairs.median(nanos));
+    return new Reply.FillTimes(all, Pairs.median(nanos));
   }
 
-  private Report writes(Order.Writes order, AnnotatedReader reader) throws Exception {
+  private Reply writes(Request.Writes request, AnnotatedReader reader) throws Exception {
     byte[] value = value();
     IntConsumer write =
-        order.puts()
-            ? n -> reader.put(order.prefix() + n, value)
-            : n -> reader.evict(order.prefix() + n);
-    return new Report.Cleared(time(order.count(), order.threads(), write));
+        request.puts()
+            ? n -> reader.put(request.prefix() + n, value)
+            : n -> reader.evict(request.prefix() + n);
+    return new Reply.Elapsed(time(request.count(), request.threads(), write));
   }
 
-  private Report mixed(Order.MixedCalls order, AnnotatedReader reader) throws Exception {
+  private Reply runMix(Request.MixedCalls request, AnnotatedReader reader) throws Exception {
     AtomicInteger loads = new AtomicInteger();
-    List<Runnable> calls = order.mix().calls(reader, order.count(), order.seed(), loads);
+    List<Runnable> calls = request.mix().calls(reader, request.count(), request.seed(), loads);
     long cpuBefore = usage.total().cpuNanos();
-    long nanos = time(calls.size(), order.mix().threads(), n -> calls.get(n).run());
-    return new Report.Mixed(nanos, loads.get(), usage.total().cpuNanos() - cpuBefore);
+    long nanos = time(calls.size(), request.mix().threads(), n -> calls.get(n).run());
+    return new Reply.MixResult(nanos, loads.get(), usage.total().cpuNanos() - cpuBefore);
   }
 
   /** Shares numbered calls among threads, and returns how many nanoseconds they took. */
@@ -294,14 +294,14 @@ final class Worker implements AutoCloseable {
           return null;
         };
     long start = System.nanoTime();
-    together(Collections.nCopies(width, task));
+    runConcurrently(Collections.nCopies(width, task));
     return System.nanoTime() - start;
   }
 
-  private static Report clear(AnnotatedReader reader) {
+  private static Reply clear(AnnotatedReader reader) {
     long start = System.nanoTime();
     reader.clear();
-    return new Report.Cleared(System.nanoTime() - start);
+    return new Reply.Elapsed(System.nanoTime() - start);
   }
 
   private static void park(long micros) {
@@ -312,14 +312,14 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  private Report herd(Order.Herd order) throws Exception {
+  private Reply herd(Request.Herd request) throws Exception {
     long cpuBefore = CpuClock.nanos();
-    Reader reader = reader(order.way());
+    Reader reader = reader(request.contender());
     ConcurrentLinkedQueue<Long> loadEnds = new ConcurrentLinkedQueue<>();
     Reader.Source source =
         () -> {
           try {
-            TimeUnit.MILLISECONDS.sleep(order.loadMillis());
+            TimeUnit.MILLISECONDS.sleep(request.loadMillis());
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
@@ -327,14 +327,14 @@ final class Worker implements AutoCloseable {
           loadEnds.add(WallClock.micros());
           return value;
         };
-    long[] answers = new long[order.callers()];
+    long[] answers = new long[request.callers()];
     List<Callable<Void>> tasks = new ArrayList<>();
-    for (int i = 0; i < order.callers(); i++) {
+    for (int i = 0; i < request.callers(); i++) {
       int mine = i;
       tasks.add(
           () -> {
-            WallClock.sleepUntil(order.startAtMicros());
-            byte[] value = reader.read(order.key(), source);
+            WallClock.sleepUntil(request.startAtMicros());
+            byte[] value = reader.read(request.key(), source);
             answers[mine] = WallClock.micros();
             if (value == null || value.length != VALUE_BYTES) {
               throw new IllegalStateException("a read did not return the loaded value");
@@ -342,24 +342,24 @@ final class Worker implements AutoCloseable {
             return null;
           });
     }
-    together(tasks);
+    runConcurrently(tasks);
     // Reporting takes CPU from other JVMs whose callers may still be waiting.
     TimeUnit.MILLISECONDS.sleep(REPORT_DELAY_MILLIS);
     long cpu = CpuClock.nanos() - cpuBefore;
-    return new Report.Herded(List.copyOf(loadEnds), Arrays.stream(answers).boxed().toList(), cpu);
+    return new Reply.HerdTimes(List.copyOf(loadEnds), Arrays.stream(answers).boxed().toList(), cpu);
   }
 
-  private Report late(Order.Late order) throws Exception {
-    if (!(reader(order.way()) instanceof InvalidatingReader reader)) {
-      throw new IllegalArgumentException("invalidation is not supported by " + order.way());
+  private Reply invalidateDuringLoad(Request.InvalidateDuringLoad request) throws Exception {
+    if (!(reader(request.contender()) instanceof InvalidatingReader reader)) {
+      throw new IllegalArgumentException("invalidation is not supported by " + request.contender());
     }
     int outdated = 0;
-    for (int i = 0; i < order.count(); i++) {
-      if (findsOldValue(reader, order.prefix() + i)) {
+    for (int i = 0; i < request.count(); i++) {
+      if (findsOldValue(reader, request.prefix() + i)) {
         outdated++;
       }
     }
-    return new Report.Outdated(outdated);
+    return new Reply.StaleReads(outdated);
   }
 
   /** Invalidates a key during its load, and returns whether the old value was cached anyway. */
@@ -376,7 +376,7 @@ final class Worker implements AutoCloseable {
                     () -> {
                       loading.countDown();
                       // Limit the wait, because some libraries block an invalidation during a load.
-                      awaitAtMost(deleted, LATE_MILLIS);
+                      awaitAtMost(deleted, RACE_WAIT_MILLIS);
                       return old;
                     }));
     loading.await();
@@ -384,7 +384,7 @@ final class Worker implements AutoCloseable {
     deleted.countDown();
     first.get();
     // Some libraries store the value in the background.
-    TimeUnit.MILLISECONDS.sleep(LATE_MILLIS);
+    TimeUnit.MILLISECONDS.sleep(RACE_WAIT_MILLIS);
     byte[] found = reader.read(key, Worker::value);
     return found != null && found[0] == old[0];
   }
@@ -397,61 +397,61 @@ final class Worker implements AutoCloseable {
     }
   }
 
-  private Report alone(Order.Alone order) throws Exception {
-    Locker locker = locker(order.way());
-    double[] nanos = new double[order.count()];
-    together(
+  private Reply uncontendedLock(Request.UncontendedLock request) throws Exception {
+    Locker locker = locker(request.contender());
+    double[] nanos = new double[request.count()];
+    runConcurrently(
         List.of(
             () -> {
               for (int i = 0; i < nanos.length; i++) {
                 long start = System.nanoTime();
-                locker.acquire(order.name()).release();
+                locker.acquire(request.name()).release();
                 nanos[i] = System.nanoTime() - start;
               }
               return null;
             }));
-    return new Report.Taken(Pairs.median(nanos));
+    return new Reply.LockTime(Pairs.median(nanos));
   }
 
-  private Report contend(Order.Contend order) throws Exception {
-    Locker locker = locker(order.way());
+  private Reply contendedLock(Request.ContendedLock request) throws Exception {
+    Locker locker = locker(request.contender());
     long cpuBefore = CpuClock.nanos();
-    long endMicros = order.startAtMicros() + TimeUnit.MILLISECONDS.toMicros(order.millis());
+    long endMicros = request.startAtMicros() + TimeUnit.MILLISECONDS.toMicros(request.millis());
     ConcurrentLinkedQueue<Hold> holds = new ConcurrentLinkedQueue<>();
     List<Callable<Void>> tasks = new ArrayList<>();
-    for (int i = 0; i < order.threads(); i++) {
+    for (int i = 0; i < request.threads(); i++) {
       tasks.add(
           () -> {
-            WallClock.sleepUntil(order.startAtMicros());
+            WallClock.sleepUntil(request.startAtMicros());
             do {
               long asked = WallClock.micros();
-              Locker.Held held = locker.acquire(order.name());
+              Locker.HeldLock held = locker.acquire(request.name());
               long began = WallClock.micros();
-              park(order.holdMicros());
+              park(request.holdMicros());
               holds.add(new Hold(asked, began, WallClock.micros(), held.token()));
               held.release();
-              park(order.pauseMicros());
-              if (order.awayMicros() > 0) {
-                park(ThreadLocalRandom.current().nextLong(order.awayMicros()));
+              park(request.pauseMicros());
+              if (request.randomPauseMicros() > 0) {
+                park(ThreadLocalRandom.current().nextLong(request.randomPauseMicros()));
               }
             } while (WallClock.micros() < endMicros);
             return null;
           });
     }
-    together(tasks);
-    return new Report.Contended(List.copyOf(holds), CpuClock.nanos() - cpuBefore);
+    runConcurrently(tasks);
+    return new Reply.Acquisitions(List.copyOf(holds), CpuClock.nanos() - cpuBefore);
   }
 
-  private Report majority(Order.Majority order) throws Exception {
-    Quorum opened = quorum;
+  private Reply measureRedlock(Request.Redlock request) throws Exception {
+    RedlockBenchmark opened = redlock;
     if (opened == null) {
-      opened = new Quorum(order.uris());
-      quorum = opened;
+      opened = new RedlockBenchmark(request.uris());
+      redlock = opened;
     }
-    return opened.measure(order.commit(), order.pairs());
+    return opened.measure(request.commit(), request.pairs());
   }
 
-  private Report rest(Order.Rest order) throws InterruptedException {
+  private Reply measureHeap(Request.MeasureHeap request) throws InterruptedException {
     try (Paddock paddock = PaddockReader.connect(LettuceRedis.connect(uri))) {
       Cache<String, byte[]> cache =
           paddock
@@ -461,19 +461,19 @@ final class Worker implements AutoCloseable {
               .maxLoadTime(Duration.ofMinutes(5))
               .maxWait(Duration.ofMinutes(5))
               .build();
-      readOnce(cache, "warm", Math.min(order.keys(), 20_000));
-      long before = usedAtRest();
-      readOnce(cache, "key", order.keys());
-      long after = usedAtRest();
-      long during = usedDuring(cache, order.flights());
-      long left = usedAtRest();
-      return new Report.Rested(
-          after - before, (during - after) / (double) order.flights(), left - after);
+      readOnce(cache, "warm", Math.min(request.keys(), 20_000));
+      long before = heapAfterGc();
+      readOnce(cache, "key", request.keys());
+      long after = heapAfterGc();
+      long during = heapDuringLoads(cache, request.inFlightLoads());
+      long left = heapAfterGc();
+      return new Reply.HeapUsage(
+          after - before, (during - after) / (double) request.inFlightLoads(), left - after);
     }
   }
 
   /** Returns the heap in use while the given number of loads are in flight. */
-  private static long usedDuring(Cache<String, byte[]> cache, int flights)
+  private static long heapDuringLoads(Cache<String, byte[]> cache, int inFlightLoads)
       throws InterruptedException {
     CompletableFuture<byte[]> gate = new CompletableFuture<>();
     AtomicInteger loads = new AtomicInteger();
@@ -484,17 +484,17 @@ final class Worker implements AutoCloseable {
               return gate;
             });
     List<CompletableFuture<?>> views = new ArrayList<>();
-    for (int i = 0; i < flights; i++) {
+    for (int i = 0; i < inFlightLoads; i++) {
       views.add(cache.getAsync("flight-" + i, held));
     }
     long giveUp = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (loads.get() < flights && System.nanoTime() < giveUp) {
+    while (loads.get() < inFlightLoads && System.nanoTime() < giveUp) {
       TimeUnit.MILLISECONDS.sleep(5);
     }
-    if (loads.get() != flights) {
-      throw new IllegalStateException(loads.get() + " loads started, expected " + flights);
+    if (loads.get() != inFlightLoads) {
+      throw new IllegalStateException(loads.get() + " loads started, expected " + inFlightLoads);
     }
-    long used = usedAtRest();
+    long used = heapAfterGc();
     gate.complete(value());
     CompletableFuture.allOf(views.toArray(CompletableFuture[]::new)).join();
     return used;
@@ -502,7 +502,7 @@ final class Worker implements AutoCloseable {
 
   private static void readOnce(Cache<String, byte[]> cache, String prefix, int count)
       throws InterruptedException {
-    Semaphore open = new Semaphore(OPEN_READS);
+    Semaphore open = new Semaphore(MAX_CONCURRENT_READS);
     ConcurrentLinkedQueue<Throwable> failures = new ConcurrentLinkedQueue<>();
     byte[] value = value();
     Loader<String, byte[]> loader = Loader.async(key -> CompletableFuture.completedFuture(value));
@@ -519,7 +519,7 @@ final class Worker implements AutoCloseable {
                     open.release();
                   });
     }
-    open.acquire(OPEN_READS);
+    open.acquire(MAX_CONCURRENT_READS);
     Throwable failure = failures.peek();
     if (failure != null) {
       throw new IllegalStateException(failures.size() + " reads failed", failure);
@@ -527,15 +527,15 @@ final class Worker implements AutoCloseable {
   }
 
   /** Runs the garbage collector until the heap stops shrinking, and returns the bytes in use. */
-  private static long usedAtRest() throws InterruptedException {
+  private static long heapAfterGc() throws InterruptedException {
     long least = Long.MAX_VALUE;
     int settled = 0;
-    for (int i = 0; i < SETTLE_LOOKS && settled < SETTLED_LOOKS; i++) {
+    for (int i = 0; i < MAX_GC_RUNS && settled < STABLE_GC_RUNS; i++) {
       System.gc();
       long used = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
-      settled = least - used > SETTLED_BYTES ? 0 : settled + 1;
+      settled = least - used > HEAP_TOLERANCE_BYTES ? 0 : settled + 1;
       least = Math.min(least, used);
-      TimeUnit.MILLISECONDS.sleep(SETTLE_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(GC_INTERVAL_MILLIS);
     }
     return least;
   }
@@ -545,8 +545,8 @@ final class Worker implements AutoCloseable {
     threads.shutdownNow();
     readers.values().forEach(Reader::close);
     lockers.values().forEach(Locker::close);
-    if (quorum != null) {
-      quorum.close();
+    if (redlock != null) {
+      redlock.close();
     }
   }
 }

@@ -29,18 +29,20 @@ final class WorkerCommand implements Callable<Integer> {
     System.setOut(System.err);
     BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     String first = lines.readLine();
-    if (first == null || !(Json.read(first, Order.class) instanceof Order.Hello hello)) {
+    if (first == null || !(Json.read(first, Request.class) instanceof Request.Hello hello)) {
       return 0;
     }
-    BlockingQueue<Order> orders = new LinkedBlockingQueue<>();
-    Thread reader = new Thread(() -> readOrders(lines, orders, hello.redisPids()), "orders");
+    BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
+    Thread reader = new Thread(() -> readRequests(lines, requests, hello.redisPids()), "orders");
     reader.setDaemon(true);
     reader.start();
     try (Worker worker = new Worker(hello.redisUri())) {
-      output.println(Json.write(new Report.Ready()));
+      output.println(Json.write(new Reply.Ready()));
       output.flush();
-      for (Order order = orders.take(); !(order instanceof Order.Bye); order = orders.take()) {
-        output.println(Json.write(worker.carryOut(order)));
+      for (Request request = requests.take();
+          !(request instanceof Request.Shutdown);
+          request = requests.take()) {
+        output.println(Json.write(worker.execute(request)));
         output.flush();
       }
     }
@@ -48,24 +50,24 @@ final class WorkerCommand implements Callable<Integer> {
   }
 
   /** Reads on its own thread, to notice the end of the input even during a long request. */
-  private static void readOrders(
-      BufferedReader lines, BlockingQueue<Order> orders, List<Long> redisPids) {
+  private static void readRequests(
+      BufferedReader lines, BlockingQueue<Request> requests, List<Long> redisPids) {
     try {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        Order order = Json.read(line, Order.class);
-        orders.add(order);
-        if (order instanceof Order.Bye) {
+        Request request = Json.read(line, Request.class);
+        requests.add(request);
+        if (request instanceof Request.Shutdown) {
           return;
         }
       }
     } catch (IOException e) {
       // Treat a read error as the end of the input.
     }
-    outlive(redisPids);
+    stopServersAndHalt(redisPids);
   }
 
   /** Stops the Redis servers and halts this JVM, after the coordinator has died. */
-  private static void outlive(List<Long> redisPids) {
+  private static void stopServersAndHalt(List<Long> redisPids) {
     for (long pid : redisPids) {
       ProcessHandle.of(pid).ifPresent(ProcessHandle::destroy);
     }

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The coordinator's handle on a worker JVM. */
 final class WorkerProcess implements AutoCloseable {
-  private final BlockingQueue<Report> reports = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
   private final ChildJvm process;
 
   private WorkerProcess(List<String> jvmOptions) throws IOException {
@@ -26,46 +26,46 @@ final class WorkerProcess implements AutoCloseable {
             new ChildJvm.Listener() {
               @Override
               public void line(String line) {
-                reports.add(Json.read(line, Report.class));
+                replies.add(Json.read(line, Reply.class));
               }
 
               @Override
               public void garbled(String message) {
-                reports.add(new Report.Failed("unreadable reply: " + message));
+                replies.add(new Reply.Failed("unreadable reply: " + message));
               }
 
               @Override
               public void gone() {
-                reports.add(new Report.Failed("the process has ended"));
+                replies.add(new Reply.Failed("the process has ended"));
               }
             });
   }
 
   /** Starts a worker JVM without waiting for it to be ready. */
-  static WorkerProcess start(Order.Hello hello, List<String> jvmOptions) throws IOException {
+  static WorkerProcess start(Request.Hello hello, List<String> jvmOptions) throws IOException {
     WorkerProcess worker = new WorkerProcess(jvmOptions);
     worker.send(hello);
     return worker;
   }
 
-  void send(Order order) {
+  void send(Request request) {
     try {
-      process.say(Json.write(order));
+      process.say(Json.write(request));
     } catch (IOException e) {
       throw new BenchmarkException("could not write to a worker: " + e.getMessage(), e);
     }
   }
 
   /** Waits for the reply to the last request. */
-  <T extends Report> T await(Class<T> type, Duration limit) throws InterruptedException {
-    Report report = reports.poll(limit.toMillis(), TimeUnit.MILLISECONDS);
-    if (report == null) {
+  <T extends Reply> T await(Class<T> type, Duration limit) throws InterruptedException {
+    Reply reply = replies.poll(limit.toMillis(), TimeUnit.MILLISECONDS);
+    if (reply == null) {
       throw new BenchmarkException("a worker did not respond within " + limit, null);
     }
-    if (report instanceof Report.Failed failed) {
+    if (reply instanceof Reply.Failed failed) {
       throw new BenchmarkException("a worker failed: " + failed.reason(), null);
     }
-    return type.cast(report);
+    return type.cast(reply);
   }
 
   long pid() {
@@ -79,7 +79,7 @@ final class WorkerProcess implements AutoCloseable {
 
   @Override
   public void close() {
-    process.sayGoodbye(Json.write(new Order.Bye()));
+    process.sayGoodbye(Json.write(new Request.Shutdown()));
     process.awaitEnd();
   }
 }

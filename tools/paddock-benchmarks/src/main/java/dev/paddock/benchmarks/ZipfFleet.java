@@ -100,7 +100,9 @@ final class ZipfFleet implements AutoCloseable {
           return value;
         };
     var unused =
-        secondMethod ? instance.readToo("key-" + key, source) : instance.read("key-" + key, source);
+        secondMethod
+            ? instance.readViaSecondMethod("key-" + key, source)
+            : instance.read("key-" + key, source);
     if (key >= HOT_KEYS) {
       return;
     }
@@ -131,8 +133,8 @@ final class ZipfFleet implements AutoCloseable {
   /** Waits for the calls in progress. */
   Counts finish() throws InterruptedException {
     threads.shutdown();
-    if (!threads.awaitTermination(Bench.LIMIT.toMillis(), MILLISECONDS)) {
-      throw new BenchmarkException("a call did not end within " + Bench.LIMIT, null);
+    if (!threads.awaitTermination(Testbed.TIMEOUT.toMillis(), MILLISECONDS)) {
+      throw new BenchmarkException("a call did not end within " + Testbed.TIMEOUT, null);
     }
     RuntimeException failed = failure.get();
     if (failed != null) {
@@ -142,7 +144,7 @@ final class ZipfFleet implements AutoCloseable {
         hotWaits.get(),
         hotRefreshes.get(),
         loads.get(),
-        Math.toIntExact(Bench.commandsAtRest(commands)));
+        Math.toIntExact(Testbed.commandsWhenIdle(commands)));
   }
 
   @Override

@@ -23,13 +23,13 @@ final class BenchmarkCommandTest {
   @Test
   void only_ofTwoNames_choosesThemInTheOrderOfTheTable() {
     line.parseArgs("--only", "herd,hit");
-    assertThat(command.figures()).containsExactly(Figure.HIT, Figure.HERD);
+    assertThat(command.benchmarks()).containsExactly(Benchmark.HIT, Benchmark.HERD);
   }
 
   @Test
   void only_leftOut_choosesAll() {
     line.parseArgs("--quick");
-    assertThat(command.figures()).containsExactly(Figure.values());
+    assertThat(command.benchmarks()).containsExactly(Benchmark.values());
   }
 
   @Test
@@ -61,7 +61,7 @@ final class BenchmarkCommandTest {
   @Test
   void help_namesAllFiguresAndOptions() {
     String help = line.getUsageMessage();
-    assertThat(help).contains(Figure.titles());
+    assertThat(help).contains(Benchmark.titles());
     assertThat(help).contains("--quick", "--only", "--json", "--check").doesNotContain("worker");
   }
 
@@ -75,9 +75,11 @@ final class BenchmarkCommandTest {
   @Test
   void exitCode_ofAMissedTarget_isZeroUnlessItIsChecked() {
     double[] two = {2};
-    List<Line> missed = List.of(new Row(Figure.HERD, "id", "", "", Target.atMost(1)).of(two));
-    List<Line> reached = List.of(new Row(Figure.HERD, "id", "", "", Target.atMost(2)).of(two));
-    List<Line> reported = List.of(new Row(Figure.HERD, "id", "", "", null).of(two));
+    List<ResultLine> missed =
+        List.of(new Row(Benchmark.HERD, "id", "", "", Target.atMost(1)).of(two));
+    List<ResultLine> reached =
+        List.of(new Row(Benchmark.HERD, "id", "", "", Target.atMost(2)).of(two));
+    List<ResultLine> reported = List.of(new Row(Benchmark.HERD, "id", "", "", null).of(two));
     assertThat(BenchmarkCommand.exitCode(missed, List.of(), false)).isZero();
     assertThat(BenchmarkCommand.exitCode(missed, List.of(), true)).isEqualTo(1);
     assertThat(BenchmarkCommand.exitCode(reached, List.of(), true)).isZero();

@@ -62,11 +62,11 @@ final class BenchmarkIT {
         fastStart);
   }
 
-  private int run(Scale scale, Set<Figure> figures, boolean json) {
+  private int run(Scale scale, Set<Benchmark> benchmarks, boolean json) {
     out.reset();
     return BenchmarkCommand.run(
         scale,
-        figures,
+        benchmarks,
         "test",
         json,
         false,
@@ -74,19 +74,19 @@ final class BenchmarkIT {
         new PrintStream(progress, true, UTF_8));
   }
 
-  private JsonNode measure(Set<Figure> figures) {
-    return measure(tiny(2, LOAD_MILLIS, 1), figures);
+  private JsonNode measure(Set<Benchmark> benchmarks) {
+    return measure(tiny(2, LOAD_MILLIS, 1), benchmarks);
   }
 
   /** Also checks that the run has exactly the rows that publishing requires. */
-  private JsonNode measure(Scale scale, Set<Figure> figures) {
-    assertThat(run(scale, figures, true)).as("%s", progress).isZero();
+  private JsonNode measure(Scale scale, Set<Benchmark> benchmarks) {
+    assertThat(run(scale, benchmarks, true)).as("%s", progress).isZero();
     assertThat(Json.read(out.toString(UTF_8), JsonReport.class).lines())
-        .extracting(line -> line.figure() + ": " + line.what())
+        .extracting(line -> line.benchmark() + ": " + line.what())
         .containsExactlyInAnyOrderElementsOf(
             Rows.all(scale).stream()
-                .filter(row -> figures.contains(row.figure()))
-                .map(row -> row.figure().title() + ": " + row.id())
+                .filter(row -> benchmarks.contains(row.benchmark()))
+                .map(row -> row.benchmark().title() + ": " + row.id())
                 .toList());
     return JsonMapper.shared().readTree(out.toString(UTF_8));
   }
@@ -95,9 +95,10 @@ final class BenchmarkIT {
    * Exact counts require every caller to arrive during the load. If a slow machine made one late,
    * this repeats the run with a longer load. Paddock must load once in every attempt.
    */
-  private JsonNode measureHerd(int processes, Set<Figure> figures, Predicate<JsonNode> allArrived) {
+  private JsonNode measureHerd(
+      int processes, Set<Benchmark> benchmarks, Predicate<JsonNode> allArrived) {
     for (long load = LOAD_MILLIS; ; load *= 4) {
-      JsonNode report = measure(tiny(processes, load, 1), figures);
+      JsonNode report = measure(tiny(processes, load, 1), benchmarks);
       assertThat(report.get("lines").values())
           .filteredOn(line -> line.get("what").asString().startsWith("most loads"))
           .extracting(line -> line.get("paddock").asDouble())
@@ -108,22 +109,22 @@ final class BenchmarkIT {
     }
   }
 
-  private static double paddock(JsonNode report, String figure, String what) {
-    return line(report, figure, what).path("paddock").asDouble();
+  private static double paddock(JsonNode report, String benchmark, String what) {
+    return line(report, benchmark, what).path("paddock").asDouble();
   }
 
-  private static double baseline(JsonNode report, String figure, String what) {
-    return line(report, figure, what).path("bound").asDouble();
+  private static double baseline(JsonNode report, String benchmark, String what) {
+    return line(report, benchmark, what).path("bound").asDouble();
   }
 
-  private static JsonNode line(JsonNode report, String figure, String what) {
+  private static JsonNode line(JsonNode report, String benchmark, String what) {
     for (JsonNode line : report.get("lines")) {
-      if (line.get("figure").asString().equals(figure)
+      if (line.get("figure").asString().equals(benchmark)
           && line.get("what").asString().startsWith(what)) {
         return line;
       }
     }
-    throw new AssertionError("no line " + figure + ": " + what + " in " + report);
+    throw new AssertionError("no line " + benchmark + ": " + what + " in " + report);
   }
 
   private static JsonNode ofLibrary(JsonNode report, String what, String library) {
@@ -140,7 +141,7 @@ final class BenchmarkIT {
 
   @Test
   void burstAndContention_measureBothSides() {
-    JsonNode report = measure(EnumSet.of(Figure.BURST, Figure.CONTENTION));
+    JsonNode report = measure(EnumSet.of(Benchmark.BURST, Benchmark.CONTENTION));
 
     assertThat(line(report, "burst", "250 cached keys").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "burst", "loads").get("paddock").asDouble()).isZero();
@@ -150,7 +151,8 @@ final class BenchmarkIT {
   @Test
   void spring_adopted_sendsOneCommandPerHitAndLoadsOnce() {
     JsonNode report =
-        measureHerd(2, EnumSet.of(Figure.SPRING), run -> baseline(run, "spring", "most loads") > 1);
+        measureHerd(
+            2, EnumSet.of(Benchmark.SPRING), run -> baseline(run, "spring", "most loads") > 1);
 
     assertThat(line(report, "spring", "hit, 16").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "spring", "commands").get("paddock").asDouble()).isEqualTo(1);
@@ -160,7 +162,7 @@ final class BenchmarkIT {
 
   @Test
   void springObserve_measuresBothModes() {
-    JsonNode report = measure(EnumSet.of(Figure.SPRING_OBSERVE));
+    JsonNode report = measure(EnumSet.of(Benchmark.SPRING_OBSERVE));
 
     for (String mode : List.of("observe", "off")) {
       assertThat(line(report, "spring-observe", "hit, " + mode).get("ratio").asDouble())
@@ -174,7 +176,7 @@ final class BenchmarkIT {
 
   @Test
   void springMissAndCost_measureEverySide() {
-    JsonNode report = measure(EnumSet.of(Figure.SPRING_MISS, Figure.SPRING_COST));
+    JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MISS, Benchmark.SPRING_COST));
 
     for (String what : List.of("miss", "absent row")) {
       // Sixteen threads can't run a 1 ms method more often than this.
@@ -203,7 +205,7 @@ final class BenchmarkIT {
 
   @Test
   void springMix_findsItsKeysCached_andMeasuresEveryVariant() {
-    JsonNode report = measure(EnumSet.of(Figure.SPRING_MIX));
+    JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MIX));
 
     for (Mix mix : Mix.values()) {
       assertThat(line(report, "spring-mix", mix.label()).get("ratio").asDouble())
@@ -225,7 +227,7 @@ final class BenchmarkIT {
 
   @Test
   void springClear_tradesLoadsForWaiting() {
-    JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Figure.SPRING_CLEAR));
+    JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Benchmark.SPRING_CLEAR));
 
     for (SpringClears.Rate rate : SpringClears.Rate.values()) {
       assertThat(paddock(report, "spring-clear", rate.label() + ", loads"))
@@ -239,7 +241,7 @@ final class BenchmarkIT {
 
   @Test
   void springDelete_countsOldKeysOfBothSides() {
-    JsonNode report = measure(EnumSet.of(Figure.SPRING_DELETE));
+    JsonNode report = measure(EnumSet.of(Benchmark.SPRING_DELETE));
 
     assertThat(report.get("lines").values())
         .hasSize(3)
@@ -252,7 +254,7 @@ final class BenchmarkIT {
   @Tag("full")
   @Test
   void springWait_measuresBothSides_andOnlyPlainSpringStampedesAHungRedis() {
-    JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Figure.SPRING_WAIT));
+    JsonNode report = measure(tiny(1, 800, 1), EnumSet.of(Benchmark.SPRING_WAIT));
 
     for (String what : List.of("open-in-view", "never-cached")) {
       assertThat(line(report, "spring-wait", what).get("ratio").asDouble()).isPositive().isFinite();
@@ -264,7 +266,7 @@ final class BenchmarkIT {
 
   @Test
   void recovery_leavesPlainSpringStuck() {
-    JsonNode report = measure(tiny(1, 10, 1), EnumSet.of(Figure.RECOVERY));
+    JsonNode report = measure(tiny(1, 10, 1), EnumSet.of(Benchmark.RECOVERY));
 
     assertThat(baseline(report, "recovery", "hot keys")).isEqualTo(1);
     // About 400 calls arrive after the stall.
@@ -274,7 +276,7 @@ final class BenchmarkIT {
 
   @Test
   void springRefresh_tradesWaitsOnHotKeysForLoads() {
-    JsonNode report = measure(tiny(2, 100, 1), EnumSet.of(Figure.SPRING_REFRESH));
+    JsonNode report = measure(tiny(2, 100, 1), EnumSet.of(Benchmark.SPRING_REFRESH));
 
     for (String option : List.of("early-refresh, ", "early-refresh-at, ")) {
       assertThat(paddock(report, "spring-refresh", option + "waits"))
@@ -290,7 +292,7 @@ final class BenchmarkIT {
 
   @Test
   void outbox_isComparedWithEachBaseline() {
-    JsonNode report = measure(EnumSet.of(Figure.OUTBOX));
+    JsonNode report = measure(EnumSet.of(Benchmark.OUTBOX));
 
     assertThat(report.get("lines").values())
         .hasSize(4)
@@ -306,7 +308,7 @@ final class BenchmarkIT {
     JsonNode report =
         measureHerd(
             2,
-            EnumSet.of(Figure.COMMANDS, Figure.HERD, Figure.HERD_SCALE, Figure.CPU),
+            EnumSet.of(Benchmark.COMMANDS, Benchmark.HERD, Benchmark.HERD_SCALE, Benchmark.CPU),
             run -> baseline(run, "herd", "commands") >= 5 && paddock(run, "herd", "commands") >= 6);
 
     assertThat(line(report, "commands", "hit").get("paddock").asDouble()).isEqualTo(1);
@@ -333,18 +335,18 @@ final class BenchmarkIT {
     JsonNode report =
         measure(
             EnumSet.of(
-                Figure.HIT,
-                Figure.JEDIS,
-                Figure.HOT_KEY,
-                Figure.COLD_FILL,
-                Figure.FILLS,
-                Figure.BULK,
-                Figure.MEMORY,
-                Figure.JOIN));
+                Benchmark.HIT,
+                Benchmark.JEDIS,
+                Benchmark.HOT_KEY,
+                Benchmark.COLD_FILL,
+                Benchmark.FILLS,
+                Benchmark.BULK,
+                Benchmark.MEMORY,
+                Benchmark.JOIN));
 
-    for (String figure : List.of("hit", "jedis", "hot-key", "cold-fill", "fills", "join")) {
-      assertThat(line(report, figure, "").get("paddock").asDouble()).as(figure).isPositive();
-      assertThat(line(report, figure, "").get("ratio").asDouble()).as(figure).isPositive();
+    for (String benchmark : List.of("hit", "jedis", "hot-key", "cold-fill", "fills", "join")) {
+      assertThat(line(report, benchmark, "").get("paddock").asDouble()).as(benchmark).isPositive();
+      assertThat(line(report, benchmark, "").get("ratio").asDouble()).as(benchmark).isPositive();
     }
     assertThat(baseline(report, "fills", "throughput, vs polling lock"))
         .isEqualTo(paddock(report, "fills", "the usual recipe"));
@@ -360,7 +362,7 @@ final class BenchmarkIT {
 
   @Test
   void lease_aloneAndOfTwoProcesses_isComparedWithTheRecipe() {
-    JsonNode report = measure(EnumSet.of(Figure.LEASE));
+    JsonNode report = measure(EnumSet.of(Benchmark.LEASE));
 
     assertThat(line(report, "lease", "alone, acquire").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "lease", "alone, commands").get("paddock").asDouble()).isEqualTo(2);
@@ -389,7 +391,7 @@ final class BenchmarkIT {
     JsonNode report =
         measureHerd(
             2,
-            EnumSet.of(Figure.LIBRARIES),
+            EnumSet.of(Benchmark.LIBRARIES),
             run -> loads(run, "Spring") >= 6 && loads(run, "JetCache") >= 2);
 
     // One in the fleet.
@@ -423,7 +425,7 @@ final class BenchmarkIT {
 
   @Test
   void outage_ofEachKind_isMeasured() {
-    JsonNode report = measure(EnumSet.of(Figure.OUTAGE));
+    JsonNode report = measure(EnumSet.of(Benchmark.OUTAGE));
 
     for (String kind : List.of("frozen", "killed", "a replica", "full")) {
       for (String what : List.of("p99 of a call", "loads of a key", "back after")) {
@@ -441,9 +443,10 @@ final class BenchmarkIT {
   void processes_afterARun_haveEnded() throws IOException, InterruptedException {
     WorkerProcess worker;
     long redis;
-    try (Bench bench = new Bench(tiny(2, LOAD_MILLIS, 1), new PrintStream(progress, true, UTF_8))) {
-      worker = bench.startWorker();
-      redis = bench.server().pid();
+    try (Testbed testbed =
+        new Testbed(tiny(2, LOAD_MILLIS, 1), new PrintStream(progress, true, UTF_8))) {
+      worker = testbed.startWorker();
+      redis = testbed.server().pid();
       assertThat(ProcessHandle.of(worker.pid()).filter(ProcessHandle::isAlive)).isPresent();
     }
     assertThat(ProcessHandle.of(worker.pid()).filter(ProcessHandle::isAlive)).isEmpty();
@@ -453,7 +456,7 @@ final class BenchmarkIT {
   @Test
   void figure_thatFails_isReportedAndMakesTheRunFail() {
     Scale noSamples = tiny(2, LOAD_MILLIS, 0);
-    assertThat(run(noSamples, EnumSet.of(Figure.JOIN), false)).isEqualTo(1);
+    assertThat(run(noSamples, EnumSet.of(Benchmark.JOIN), false)).isEqualTo(1);
     assertThat(out.toString(UTF_8)).contains("NOT MEASURED: join");
   }
 }

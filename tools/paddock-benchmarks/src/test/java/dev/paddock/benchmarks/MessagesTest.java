@@ -12,44 +12,45 @@ import org.junit.jupiter.api.Test;
 final class MessagesTest {
   @Test
   void orders_throughJson_stayTheSame() {
-    List<Order> orders =
+    List<Request> requests =
         List.of(
-            new Order.Hello("redis://127.0.0.1:1", List.of(7L, 8L)),
-            new Order.Slice(Way.PLAIN, 16, true, 600),
-            new Order.Fills(Way.STEPS, "fill-", 300, 64, 1000),
-            new Order.Herd(Way.BARE, "key", 50, 1_795_000_000_000_000L, 200),
-            new Order.Rest(100, 10),
-            new Order.Alone(Way.RECIPE, "alone", 200),
-            new Order.Contend(Way.PADDOCK, "wanted", 4, 1_795_000_000_000_000L, 1000, 1000, 0, 0),
-            new Order.Burst(Way.PLAIN, 5, true),
-            new Order.Majority(List.of("redis://127.0.0.1:1", "redis://127.0.0.1:2"), true, 300),
-            new Order.Writes(Way.ADOPTED, true, "key-", 3, 2),
-            new Order.Usage(),
-            new Order.Bye());
-    for (Order order : orders) {
-      String line = Json.write(order);
+            new Request.Hello("redis://127.0.0.1:1", List.of(7L, 8L)),
+            new Request.Hits(Contender.PLAIN_GET, 16, true, 600),
+            new Request.Fills(Contender.THREE_COMMANDS, "fill-", 300, 64, 1000),
+            new Request.Herd(Contender.SINGLE_FLIGHT, "key", 50, 1_795_000_000_000_000L, 200),
+            new Request.MeasureHeap(100, 10),
+            new Request.UncontendedLock(Contender.POLLING_LOCK, "alone", 200),
+            new Request.ContendedLock(
+                Contender.PADDOCK, "wanted", 4, 1_795_000_000_000_000L, 1000, 1000, 0, 0),
+            new Request.Burst(Contender.PLAIN_GET, 5, true),
+            new Request.Redlock(List.of("redis://127.0.0.1:1", "redis://127.0.0.1:2"), true, 300),
+            new Request.Writes(Contender.ADOPTED, true, "key-", 3, 2),
+            new Request.Usage(),
+            new Request.Shutdown());
+    for (Request request : requests) {
+      String line = Json.write(request);
       assertThat(line).doesNotContain("\n");
-      assertThat(Json.read(line, Order.class)).isEqualTo(order);
+      assertThat(Json.read(line, Request.class)).isEqualTo(request);
     }
   }
 
   @Test
   void reports_throughJson_stayTheSame() {
-    List<Report> reports =
+    List<Reply> reports =
         List.of(
-            new Report.Ready(),
-            new Report.Sliced(3, 4),
-            new Report.Filled(3, 4.5),
-            new Report.Herded(List.of(1L), List.of(2L, 3L), 5),
-            new Report.Rested(-1, 2.5, 3),
-            new Report.Used(3, 4),
-            new Report.Taken(4.5),
-            new Report.Contended(List.of(new Hold(1, 2, 3, 4), new Hold(5, 6, 7, 0)), 8),
-            new Report.BurstRead(1, 2),
-            new Report.Paired(List.of(5L, 6L), List.of(3L, 4L), List.of(7L, 8L), 3.5),
-            new Report.Failed("why"));
-    for (Report report : reports) {
-      assertThat(Json.read(Json.write(report), Report.class)).isEqualTo(report);
+            new Reply.Ready(),
+            new Reply.HitCount(3, 4),
+            new Reply.FillTimes(3, 4.5),
+            new Reply.HerdTimes(List.of(1L), List.of(2L, 3L), 5),
+            new Reply.HeapUsage(-1, 2.5, 3),
+            new Reply.Usage(3, 4),
+            new Reply.LockTime(4.5),
+            new Reply.Acquisitions(List.of(new Hold(1, 2, 3, 4), new Hold(5, 6, 7, 0)), 8),
+            new Reply.BurstResult(1, 2),
+            new Reply.RedlockTimes(List.of(5L, 6L), List.of(3L, 4L), List.of(7L, 8L), 3.5),
+            new Reply.Failed("why"));
+    for (Reply report : reports) {
+      assertThat(Json.read(Json.write(report), Reply.class)).isEqualTo(report);
     }
   }
 }

@@ -71,7 +71,7 @@ final class PairsTest {
     pairs.add(100, 200);
     pairs.add(30, 20);
     assertThat(pairs.ours()).isEqualTo(30);
-    assertThat(pairs.bound()).isEqualTo(20);
+    assertThat(pairs.baseline()).isEqualTo(20);
     assertThat(pairs.ratio()).isEqualTo(0.5);
     assertThat(pairs.minRatio()).isEqualTo(0.5);
     assertThat(pairs.maxRatio()).isEqualTo(1.5);

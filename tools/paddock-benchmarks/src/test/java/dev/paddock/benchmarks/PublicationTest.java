@@ -26,7 +26,7 @@ final class PublicationTest {
 
   @TempDir private Path docs;
   private final ByteArrayOutputStream messages = new ByteArrayOutputStream();
-  private final List<Line> lines = new ArrayList<>();
+  private final List<ResultLine> lines = new ArrayList<>();
   private final List<Unmeasured> failed = new ArrayList<>();
 
   /** Every result starts exactly at its target. */
@@ -46,11 +46,12 @@ final class PublicationTest {
   void tables_showTheLeadingResultsAndCountAllMisses_andKeepTheProse() throws IOException {
     set(Rows.HERD_P50, pairs(2, 2.5, 3, 8));
     set(Rows.SPRING_16, pairs(10_000, 9_481));
-    set(LibraryMetric.NEAR_1.row(Way.CAFFEINE), pairs(1000, 700));
+    set(LibraryMetric.NEAR_1.row(Contender.CAFFEINE), pairs(1000, 700));
     set(Outages.rows(Scale.quickRun(1)).get(6), pairs(1, 7));
     set(Rows.HIT_16, pairs(100, 90, 93, 110));
     set(Rows.BULK_COLD, pairs(1, 640));
-    lines.replaceAll(line -> Rows.FILLS_RECIPE.matches(line) ? Rows.FILLS_RECIPE.of(8000) : line);
+    lines.replaceAll(
+        line -> Rows.FILLS_POLLING_LOCK.matches(line) ? Rows.FILLS_POLLING_LOCK.of(8000) : line);
 
     assertThat(publish()).as("%s", messages).isZero();
 
@@ -75,7 +76,8 @@ final class PublicationTest {
         .contains(
             "| Metric | Paddock | Caffeine | Spring | Spring locking | Redisson | JetCache |",
             "| near hit, 1 thread | 700/s | 1,000/s<br>0.70×<br>target ≥0.8× **missed** |  |  | 1/s");
-    assertThat(stored()).contains(Rows.BULK_COLD.of(pairs(1, 640)), Rows.FILLS_RECIPE.of(8000));
+    assertThat(stored())
+        .contains(Rows.BULK_COLD.of(pairs(1, 640)), Rows.FILLS_POLLING_LOCK.of(8000));
     assertThat(read(Publication.CHART))
         .contains("≤1.2× missed", "≥0.8× missed", "hit: 64 threads")
         .doesNotContain("hit: 16 threads");
@@ -124,13 +126,13 @@ final class PublicationTest {
     lines.removeIf(Rows.HIT_64::matches);
     Files.writeString(docs.resolve(Publication.JSON), runAsJson());
 
-    assertThat(publishOnly("second", true, Figure.BULK)).as("%s", messages).isZero();
+    assertThat(publishOnly("second", true, Benchmark.BULK)).as("%s", messages).isZero();
     assertThat(read(Publication.PERFORMANCE))
         .contains("No results are published for `hit: 64 threads`.");
 
     set(Rows.HIT_1, pairs(1, 2));
     assertThat(publish()).as("a new run without the row").isEqualTo(1);
-    assertThat(publishOnly("third", true, Figure.HIT)).isZero();
+    assertThat(publishOnly("third", true, Benchmark.HIT)).isZero();
     assertThat(read(Publication.PERFORMANCE)).doesNotContain("No results");
   }
 
@@ -163,13 +165,13 @@ final class PublicationTest {
 
   @Test
   void benchmarkWithoutResults_isNamedAndCanBeAddedLater() throws IOException {
-    List<Line> complete = List.copyOf(lines);
-    lines.removeIf(line -> line.figure().equals("spring-miss"));
+    List<ResultLine> complete = List.copyOf(lines);
+    lines.removeIf(line -> line.benchmark().equals("spring-miss"));
     assertThat(publish()).as("%s", messages).isZero();
     assertThat(read(Publication.PERFORMANCE))
         .contains("No results are published for `spring-miss`.");
 
-    assertThat(publishOnly("second", true, Figure.SPRING_MISS)).as("%s", messages).isZero();
+    assertThat(publishOnly("second", true, Benchmark.SPRING_MISS)).as("%s", messages).isZero();
 
     assertThat(read(Publication.PERFORMANCE))
         .doesNotContain("No results")
@@ -184,10 +186,10 @@ final class PublicationTest {
   @Test
   void laterRuns_replaceTheirBenchmarksAndAreNamedWhileTheyHaveResults() throws IOException {
     assertThat(publish()).isZero();
-    assertThat(publishOnly("second", true, Figure.HIT)).isZero();
+    assertThat(publishOnly("second", true, Benchmark.HIT)).isZero();
     // The rows of the memory benchmark are named after the size of the run.
-    assertThat(publishOnly("third", false, Figure.MEMORY, Figure.SPRING)).isZero();
-    assertThat(publishOnly("fourth", true, Figure.HIT, Figure.SPRING)).isZero();
+    assertThat(publishOnly("third", false, Benchmark.MEMORY, Benchmark.SPRING)).isZero();
+    assertThat(publishOnly("fourth", true, Benchmark.HIT, Benchmark.SPRING)).isZero();
 
     assertThat(read(Publication.PERFORMANCE))
         .contains("For `memory`, `third` ran", "For `hit`, `spring`, `fourth` ran")
@@ -197,7 +199,7 @@ final class PublicationTest {
         .containsOnlyOnce("hit: 1 thread")
         .contains("memory: heap retained after 1,000,000 keys")
         .noneMatch(name -> name.contains("30,000 keys"));
-    assertThat(stored().stream().map(Line::figure))
+    assertThat(stored().stream().map(ResultLine::benchmark))
         .containsSubsequence("hit", "hot-key", "spring", "memory", "join");
     assertThat(Publication.render(docs.resolve(Publication.JSON), docs))
         .allSatisfy((file, text) -> assertThat(file).content(UTF_8).isEqualTo(text));
@@ -213,7 +215,7 @@ final class PublicationTest {
 
     assertThat(publishOnly("empty", true)).isEqualTo(1);
     failed.add(new Unmeasured("join", "no JVM"));
-    assertThat(publishOnly("failed", true, Figure.HIT)).isEqualTo(1);
+    assertThat(publishOnly("failed", true, Benchmark.HIT)).isEqualTo(1);
 
     assertThat(messages.toString(UTF_8)).contains("has no results", "join failed: no JVM");
     assertThat(read(Publication.JSON)).isEqualTo(stored);
@@ -230,7 +232,7 @@ final class PublicationTest {
   @Test
   void incompleteRun_isRefusedWithEveryReason() throws IOException {
     lines.removeIf(line -> Rows.FILLS.matches(line) || Rows.HIT_1.matches(line));
-    lines.add(new Row(Figure.HIT, "1 thread", "", "/s", null).of(1));
+    lines.add(new Row(Benchmark.HIT, "1 thread", "", "/s", null).of(1));
     lines.add(Rows.HERD_LOADS.of(1));
     failed.add(new Unmeasured("join", "no JVM"));
 
@@ -273,9 +275,9 @@ final class PublicationTest {
     lines.replaceAll(line -> row.matches(line) ? row.of(pairs) : line);
   }
 
-  private static Row row(String figure, String id) {
+  private static Row row(String benchmark, String id) {
     return Rows.all(Scale.quickRun(1)).stream()
-        .filter(row -> row.figure().title().equals(figure) && row.id().equals(id))
+        .filter(row -> row.benchmark().title().equals(benchmark) && row.id().equals(id))
         .findFirst()
         .orElseThrow();
   }
@@ -289,10 +291,11 @@ final class PublicationTest {
     return publish(runAsJson());
   }
 
-  private int publishOnly(String command, boolean quick, Figure... figures) throws IOException {
-    List<Line> measured =
+  private int publishOnly(String command, boolean quick, Benchmark... benchmarks)
+      throws IOException {
+    List<ResultLine> measured =
         Rows.all(quick ? Scale.quickRun(1) : Scale.fullRun(1)).stream()
-            .filter(row -> List.of(figures).contains(row.figure()))
+            .filter(row -> List.of(benchmarks).contains(row.benchmark()))
             .map(row -> row.of(pairs(14, 7)))
             .toList();
     return publish(
@@ -306,7 +309,7 @@ final class PublicationTest {
     return Publication.publish(file, docs, new PrintStream(messages, true, UTF_8));
   }
 
-  private List<Line> stored() throws IOException {
+  private List<ResultLine> stored() throws IOException {
     return Json.read(read(Publication.JSON), JsonReport.class).lines();
   }
 

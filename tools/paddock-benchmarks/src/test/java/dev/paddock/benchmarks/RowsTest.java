@@ -19,21 +19,21 @@ final class RowsTest {
   @Test
   void releasedRows_keepTheirIdentifiersAndUnits() throws IOException {
     assertThat(rows)
-        .extracting(row -> row.figure().title() + "|" + row.id() + "|" + row.unit())
+        .extracting(row -> row.benchmark().title() + "|" + row.id() + "|" + row.unit())
         .containsAll(Files.readAllLines(Path.of("src/test/resources/released-rows.txt")));
   }
 
   @Test
   void keyResults_existInQuickAndFullRuns() {
-    List<Row> key = KeyResult.ALL.stream().map(KeyResult::row).toList();
+    List<Row> key = HeadlineResult.ALL.stream().map(HeadlineResult::row).toList();
     assertThat(rows).containsAll(key);
     assertThat(Rows.all(Scale.fullRun(1))).containsAll(key);
   }
 
   @Test
   void everyBenchmark_hasRowsWithDistinctNames() {
-    assertThat(rows).extracting(Row::figure).contains(Figure.values());
-    assertThat(rows).extracting(row -> row.figure() + row.id()).doesNotHaveDuplicates();
-    assertThat(rows).extracting(row -> row.figure() + row.label()).doesNotHaveDuplicates();
+    assertThat(rows).extracting(Row::benchmark).contains(Benchmark.values());
+    assertThat(rows).extracting(row -> row.benchmark() + row.id()).doesNotHaveDuplicates();
+    assertThat(rows).extracting(row -> row.benchmark() + row.label()).doesNotHaveDuplicates();
   }
 }

@@ -15,11 +15,11 @@ final class TableTest {
     Pairs pairs = new Pairs();
     pairs.add(12_345, 10_000);
     pairs.add(9_000, 10_000);
-    List<Line> lines =
+    List<ResultLine> lines =
         List.of(
-            new Row(Figure.HIT, "id", "1 thread", "/s", Target.ratioAtLeast(0.97)).of(pairs),
-            new Row(Figure.HERD, "id", "loads", "", Target.atMost(1)).of(new double[] {2}),
-            new Row(Figure.HERD, "id", "recipe", "ms", null).of(new double[] {1.5, 20, 30.25}));
+            new Row(Benchmark.HIT, "id", "1 thread", "/s", Target.ratioAtLeast(0.97)).of(pairs),
+            new Row(Benchmark.HERD, "id", "loads", "", Target.atMost(1)).of(new double[] {2}),
+            new Row(Benchmark.HERD, "id", "recipe", "ms", null).of(new double[] {1.5, 20, 30.25}));
     String rule = "-".repeat(120);
     assertThat(Table.draw(lines).lines())
         .containsExactly(

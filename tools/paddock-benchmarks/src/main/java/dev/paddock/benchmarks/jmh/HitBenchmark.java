@@ -37,7 +37,7 @@ public class HitBenchmark {
 
   /** The contender: PADDOCK, or PLAIN for a GET through Lettuce. */
   @Param({"PADDOCK", "PLAIN"})
-  public String way = "";
+  public String contender = "";
 
   @Param("redis://127.0.0.1:6379")
   public String uri = "";
@@ -55,7 +55,7 @@ public class HitBenchmark {
   @Setup
   public void open() {
     byte[] value = new byte[200];
-    if (way.equals("PADDOCK")) {
+    if (contender.equals("PADDOCK")) {
       Paddock paddock =
           Paddock.newBuilder()
               .store(LettuceRedis.connect(uri))

@@ -41,13 +41,13 @@ public class JoinBenchmark {
 
   /** The contender: PADDOCK, or BARE for a map of futures. */
   @Param({"PADDOCK", "BARE"})
-  public String way = "";
+  public String contender = "";
 
   @Param("redis://127.0.0.1:6379")
   public String uri = "";
 
   private final byte[] value = new byte[200];
-  private final ConcurrentHashMap<String, CompletableFuture<byte[]>> flights =
+  private final ConcurrentHashMap<String, CompletableFuture<byte[]>> inFlightLoads =
       new ConcurrentHashMap<>();
   private @Nullable Paddock paddock;
   private @Nullable Cache<String, byte[]> cache;
@@ -58,7 +58,7 @@ public class JoinBenchmark {
 
   @Setup
   public void open() {
-    if (way.equals("PADDOCK")) {
+    if (contender.equals("PADDOCK")) {
       Paddock connected =
           Paddock.newBuilder()
               .store(LettuceRedis.connect(uri))
@@ -77,7 +77,7 @@ public class JoinBenchmark {
   @OperationsPerInvocation(CALLERS)
   public byte @Nullable [] join() throws InterruptedException {
     String key = "join-" + ProcessHandle.current().pid() + "-" + round++;
-    return way.equals("PADDOCK") ? joinFlight(key) : joinFuture(key);
+    return contender.equals("PADDOCK") ? joinFlight(key) : joinFuture(key);
   }
 
   private byte @Nullable [] joinFlight(String key) throws InterruptedException {
@@ -105,14 +105,14 @@ public class JoinBenchmark {
 
   private byte[] joinFuture(String key) {
     CompletableFuture<byte[]> load = new CompletableFuture<>();
-    flights.put(key, load);
+    inFlightLoads.put(key, load);
     CompletableFuture<?>[] callers = new CompletableFuture<?>[CALLERS];
     CompletableFuture<byte[]> last = load;
     for (int i = 0; i < CALLERS; i++) {
-      last = requireNonNull(flights.get(key)).copy();
+      last = requireNonNull(inFlightLoads.get(key)).copy();
       callers[i] = last;
     }
-    flights.remove(key);
+    inFlightLoads.remove(key);
     load.complete(value);
     CompletableFuture.allOf(callers).join();
     return last.join();

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * The usual hand-written stampede protection: each caller tries SET NX PX, the winner loads and
  * releases with compare-and-delete, and the others poll every 50 ms.
  */
-final class RecipeReader implements Reader {
+final class PollingLockReader implements Reader {
   private static final long POLL_MILLIS = 50;
 
   private final RedisClient client;
@@ -25,7 +25,7 @@ final class RecipeReader implements Reader {
   private final RedisCommands<byte[], byte[]> redis;
   private final String release;
 
-  RecipeReader(String uri) {
+  PollingLockReader(String uri) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();

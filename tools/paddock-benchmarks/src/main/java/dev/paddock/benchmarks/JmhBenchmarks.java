@@ -23,29 +23,29 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Runs the JMH microbenchmarks, each round in new JVMs. */
-final class SingleOperations {
+final class JmhBenchmarks {
   private static final int ITERATIONS = 4;
   private static final String ALLOCATION = "gc.alloc.rate.norm";
 
-  private SingleOperations() {}
+  private JmhBenchmarks() {}
 
   /** The time per operation, and the bytes that all threads allocated per operation. */
   private record Cost(double micros, double bytes) {}
 
-  static List<Line> measure(Bench bench) {
+  static List<ResultLine> measure(Testbed testbed) {
     // Run even if another JMH process is active. Paired samples cancel out its noise.
     System.setProperty("jmh.ignoreLock", "true");
     Pairs joinMicros = new Pairs();
     Pairs joinBytes = new Pairs();
     Pairs hitMicros = new Pairs();
     Pairs hitBytes = new Pairs();
-    for (int i = 0; i < bench.scale().operationRounds(); i++) {
-      Cost joined = run(bench, JoinBenchmark.class, "PADDOCK");
-      Cost future = run(bench, JoinBenchmark.class, "BARE");
+    for (int i = 0; i < testbed.scale().jmhRounds(); i++) {
+      Cost joined = run(testbed, JoinBenchmark.class, "PADDOCK");
+      Cost future = run(testbed, JoinBenchmark.class, "BARE");
       joinMicros.add(joined.micros(), future.micros());
       joinBytes.add(joined.bytes(), future.bytes());
-      Cost hit = run(bench, HitBenchmark.class, "PADDOCK");
-      Cost plain = run(bench, HitBenchmark.class, "PLAIN");
+      Cost hit = run(testbed, HitBenchmark.class, "PADDOCK");
+      Cost plain = run(testbed, HitBenchmark.class, "PLAIN");
       hitMicros.add(hit.micros(), plain.micros());
       hitBytes.add(hit.bytes(), plain.bytes());
     }
@@ -56,16 +56,16 @@ final class SingleOperations {
         Rows.HIT_ALLOCATION.of(hitBytes));
   }
 
-  private static Cost run(Bench bench, Class<?> benchmark, String way) {
+  private static Cost run(Testbed testbed, Class<?> benchmark, String contender) {
     try {
       Path log = Files.createTempFile("paddock-jmh-", ".log");
       try {
-        TimeValue iteration = TimeValue.milliseconds(bench.scale().operationMillis());
+        TimeValue iteration = TimeValue.milliseconds(testbed.scale().iterationMillis());
         Options options =
             new OptionsBuilder()
                 .include("^" + benchmark.getName().replace(".", "\\.") + "\\.")
-                .param("way", way)
-                .param("uri", bench.server().uri())
+                .param("contender", contender)
+                .param("uri", testbed.server().uri())
                 .forks(1)
                 .warmupIterations(ITERATIONS)
                 .warmupTime(iteration)

@@ -13,19 +13,19 @@ import org.jspecify.annotations.Nullable;
  * @param what the stable identifier of the row
  * @param unit empty for a count
  * @param paddock the median of Paddock's samples
- * @param bound the median of the baseline's samples, or null without a baseline
+ * @param baseline the median of the baseline's samples, or null without a baseline
  * @param ratio the median of the paired ratios, or null without paired samples
  * @param min the lowest ratio, or the lowest value without a baseline; null for a single value
  * @param max the highest ratio or value
  * @param interval the confidence interval of the median ratio or value; null if {@code min} is
  */
-record Line(
-    String figure,
+record ResultLine(
+    @JsonProperty("figure") String benchmark,
     String what,
     String label,
     String unit,
     double paddock,
-    @Nullable Double bound,
+    @JsonProperty("bound") @Nullable Double baseline,
     @Nullable Double ratio,
     @Nullable Double min,
     @Nullable Double max,
@@ -59,22 +59,22 @@ record Line(
     if (target == null) {
       return null;
     }
-    return target.of() == Target.Of.VALUE
+    return target.of() == Target.Quantity.VALUE
         || interval == null
-        || target.isReached(interval.low()) == target.isReached(interval.high());
+        || target.isMetBy(interval.low()) == target.isMetBy(interval.high());
   }
 
   /** Returns whether the median meets the target, or null if there is no target. */
   @JsonProperty
   @Nullable Boolean reached() {
-    Target hoped = target;
-    if (hoped == null) {
+    Target goal = target;
+    if (goal == null) {
       return null;
     }
-    Double compared = hoped.of() == Target.Of.RATIO ? ratio : Double.valueOf(paddock);
+    Double compared = goal.of() == Target.Quantity.RATIO ? ratio : Double.valueOf(paddock);
     if (compared == null) {
-      throw new IllegalStateException(figure + " has no baseline to compare with");
+      throw new IllegalStateException(benchmark + " has no baseline to compare with");
     }
-    return hoped.isReached(compared);
+    return goal.isMetBy(compared);
   }
 }

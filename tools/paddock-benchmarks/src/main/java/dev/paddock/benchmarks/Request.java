@@ -11,79 +11,81 @@ import java.util.List;
 /** A request from the coordinator to a worker, sent as a line of JSON on its standard input. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "order")
 @JsonSubTypes({
-  @JsonSubTypes.Type(Order.Hello.class),
-  @JsonSubTypes.Type(Order.Slice.class),
-  @JsonSubTypes.Type(Order.Burst.class),
-  @JsonSubTypes.Type(Order.Fills.class),
-  @JsonSubTypes.Type(Order.Absences.class),
-  @JsonSubTypes.Type(Order.Writes.class),
-  @JsonSubTypes.Type(Order.MixedCalls.class),
-  @JsonSubTypes.Type(Order.Clear.class),
-  @JsonSubTypes.Type(Order.Usage.class),
-  @JsonSubTypes.Type(Order.Herd.class),
-  @JsonSubTypes.Type(Order.Late.class),
-  @JsonSubTypes.Type(Order.Rest.class),
-  @JsonSubTypes.Type(Order.Alone.class),
-  @JsonSubTypes.Type(Order.Contend.class),
-  @JsonSubTypes.Type(Order.Majority.class),
-  @JsonSubTypes.Type(Order.Bye.class)
+  @JsonSubTypes.Type(Request.Hello.class),
+  @JsonSubTypes.Type(Request.Hits.class),
+  @JsonSubTypes.Type(Request.Burst.class),
+  @JsonSubTypes.Type(Request.Fills.class),
+  @JsonSubTypes.Type(Request.AbsentReads.class),
+  @JsonSubTypes.Type(Request.Writes.class),
+  @JsonSubTypes.Type(Request.MixedCalls.class),
+  @JsonSubTypes.Type(Request.Clear.class),
+  @JsonSubTypes.Type(Request.Usage.class),
+  @JsonSubTypes.Type(Request.Herd.class),
+  @JsonSubTypes.Type(Request.InvalidateDuringLoad.class),
+  @JsonSubTypes.Type(Request.MeasureHeap.class),
+  @JsonSubTypes.Type(Request.UncontendedLock.class),
+  @JsonSubTypes.Type(Request.ContendedLock.class),
+  @JsonSubTypes.Type(Request.Redlock.class),
+  @JsonSubTypes.Type(Request.Shutdown.class)
 })
-sealed interface Order {
+sealed interface Request {
   /** The first request. It names Redis, and the servers to stop if the coordinator dies. */
-  record Hello(String redisUri, List<Long> redisPids) implements Order {}
+  record Hello(String redisUri, List<Long> redisPids) implements Request {}
 
   /** Reads cached values as fast as possible. Each thread has its own key unless {@code oneKey}. */
-  record Slice(Way way, int threads, boolean oneKey, long millis) implements Order {}
+  record Hits(Contender contender, int threads, boolean oneKey, long millis) implements Request {}
 
   /** Reads {@code count} uncached keys. The prefix must not have been used before. */
-  record Fills(Way way, String prefix, int count, int threads, long loadMicros) implements Order {}
+  record Fills(Contender contender, String prefix, int count, int threads, long loadMicros)
+      implements Request {}
 
   /** Reads uncached keys through an annotated method whose null results are not cached. */
-  record Absences(Fills reads) implements Order {}
+  record AbsentReads(Fills reads) implements Request {}
 
   /** Puts or evicts {@code count} keys, named by the prefix and a number starting at 0. */
-  record Writes(Way way, boolean puts, String prefix, int count, int threads) implements Order {}
+  record Writes(Contender contender, boolean puts, String prefix, int count, int threads)
+      implements Request {}
 
   /** Runs the calls that a {@link Mix} generates from the seed, as fast as possible. */
-  record MixedCalls(Way way, Mix mix, int count, long seed) implements Order {}
+  record MixedCalls(Contender contender, Mix mix, int count, long seed) implements Request {}
 
   /** Asks for the total CPU time and allocation of the worker's threads. */
-  record Usage() implements Order {}
+  record Usage() implements Request {}
 
   /** Calls a method that evicts all entries of the annotated cache. */
-  record Clear(Way way) implements Order {}
+  record Clear(Contender contender) implements Request {}
 
   /** Makes all callers read one new key at the given time, in microseconds since the epoch. */
-  record Herd(Way way, String key, int callers, long startAtMicros, long loadMillis)
-      implements Order {}
+  record Herd(Contender contender, String key, int callers, long startAtMicros, long loadMillis)
+      implements Request {}
 
   /** Invalidates {@code count} new keys, one at a time, each while it is being loaded. */
-  record Late(Way way, String prefix, int count) implements Order {}
+  record InvalidateDuringLoad(Contender contender, String prefix, int count) implements Request {}
 
   /** Measures the heap retained after reading many keys, and the heap per in-flight load. */
-  record Rest(int keys, int flights) implements Order {}
+  record MeasureHeap(int keys, int inFlightLoads) implements Request {}
 
   /** Acquires and releases an uncontended lock {@code count} times on one thread. */
-  record Alone(Way way, String name, int count) implements Order {}
+  record UncontendedLock(Contender contender, String name, int count) implements Request {}
 
   /**
    * Makes several threads repeatedly acquire a lock, hold it, release it and pause.
    *
    * @param startAtMicros the start time, in microseconds since the epoch
    * @param millis how long the threads keep starting acquisitions
-   * @param awayMicros the upper bound of a random pause after each release
+   * @param randomPauseMicros the upper bound of a random pause after each release
    * @param pauseMicros an additional fixed pause
    */
-  record Contend(
-      Way way,
+  record ContendedLock(
+      Contender contender,
       String name,
       int threads,
       long startAtMicros,
       long millis,
       long holdMicros,
-      long awayMicros,
+      long randomPauseMicros,
       long pauseMicros)
-      implements Order {}
+      implements Request {}
 
   /**
    * Alternates between Paddock's Redlock and its baselines.
@@ -91,10 +93,10 @@ sealed interface Order {
    * @param uris the servers, which must be the same in every request
    * @param commit whether to force a COMMIT round in every acquisition
    */
-  record Majority(List<String> uris, boolean commit, int pairs) implements Order {}
+  record Redlock(List<String> uris, boolean commit, int pairs) implements Request {}
 
   /** Reads {@code calls} different cached keys asynchronously, optionally storing them first. */
-  record Burst(Way way, int calls, boolean storeFirst) implements Order {}
+  record Burst(Contender contender, int calls, boolean storeFirst) implements Request {}
 
-  record Bye() implements Order {}
+  record Shutdown() implements Request {}
 }

@@ -58,15 +58,15 @@ import org.jspecify.annotations.Nullable;
  * <p>The server may hold real data. The run's keys therefore have a unique prefix and a TTL, and
  * are deleted by name at the end. No command scans keys or changes a setting.
  */
-final class GivenServer implements AutoCloseable {
+final class UserServerBenchmark implements AutoCloseable {
   /** The TTL of the run's keys, which removes them if this process is killed. */
-  private static final long KEY_MILLIS = 120_000;
+  private static final long KEY_TTL_MILLIS = 120_000;
 
-  private static final Duration CONNECT = Duration.ofSeconds(30);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
   private static final byte[] VALUE = new byte[200];
   private static final int CALLERS = 20;
   private static final long LOAD_MILLIS = 50;
-  private static final int NAMES_TRIED = 64;
+  private static final int MAX_NAME_ATTEMPTS = 64;
   private static final byte[] DELETE_IF_EQUAL =
       LuaScript.bytes(
           "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end"
@@ -80,7 +80,7 @@ final class GivenServer implements AutoCloseable {
    * @param bare the baseline's latency
    * @param bareIs a description of the baseline's commands
    */
-  record Measured(
+  record StageResult(
       String what,
       String unit,
       @Nullable Quantiles paddock,
@@ -103,16 +103,16 @@ final class GivenServer implements AutoCloseable {
   private String counter = "";
   private boolean counterIsOurs;
   private long lastToken;
-  private int made;
+  private int keyCount;
 
   /** Connects, or throws IllegalArgumentException if the URI does not name a single server. */
-  GivenServer(String uri, int rounds, PrintStream progress) {
+  UserServerBenchmark(String uri, int rounds, PrintStream progress) {
     this.rounds = rounds;
     this.progress = progress;
-    checkKind(uri);
+    requireSingleServer(uri);
     // Let Paddock parse the URI and connect first, because its errors omit the password.
     LettuceRedis.connect(uri);
-    checkRole(uri);
+    requirePrimary(uri);
     client = RedisClient.create(RedisURI.create(uri));
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
@@ -123,14 +123,14 @@ final class GivenServer implements AutoCloseable {
           paddock
               .<String, byte[]>cache("bench", Codecs.bytes())
               .keyPrefix(prefix)
-              .timeToLive(Duration.ofMillis(KEY_MILLIS))
+              .timeToLive(Duration.ofMillis(KEY_TTL_MILLIS))
               .maxWait(Duration.ofSeconds(30))
               .build());
       locks.add(LeaseLock.newBuilder().store(LettuceRedis.leases(uri)).build());
     }
   }
 
-  private static void checkKind(String uri) {
+  private static void requireSingleServer(String uri) {
     if (RedisUriText.hasRedlockScheme(uri)
         || RedisUriText.hasSentinelScheme(uri)
         || RedisUriText.isList(uri)) {
@@ -141,8 +141,8 @@ final class GivenServer implements AutoCloseable {
   }
 
   /** Rejects a replica up front, instead of failing at the first write. */
-  private static void checkRole(String uri) {
-    try (LettuceServers servers = LettuceServers.create(CONNECT);
+  private static void requirePrimary(String uri) {
+    try (LettuceServers servers = LettuceServers.create(CONNECT_TIMEOUT);
         StatefulRedisConnection<byte[], byte[]> connection =
             servers.connect(LettuceServers.named(uri).get(0))) {
       if (connection.sync().info("replication").contains("role:slave")) {
@@ -155,7 +155,7 @@ final class GivenServer implements AutoCloseable {
   }
 
   private interface Stage {
-    Measured run() throws InterruptedException;
+    StageResult run() throws InterruptedException;
   }
 
   /**
@@ -163,24 +163,24 @@ final class GivenServer implements AutoCloseable {
    *
    * @param unmeasured receives a failed stage and all later ones, which would measure an outage
    */
-  List<Measured> measure(List<Unmeasured> unmeasured) throws InterruptedException {
+  List<StageResult> measure(List<Unmeasured> unmeasured) throws InterruptedException {
     Map<String, Stage> stages = new LinkedHashMap<>();
     stages.put("round trip", this::roundTrip);
     stages.put("hit", this::hit);
     stages.put("fill", this::fill);
     stages.put("herd", this::herd);
     stages.put("lease hand-over", this::handOver);
-    List<Measured> all = new ArrayList<>();
+    List<StageResult> all = new ArrayList<>();
     for (Map.Entry<String, Stage> stage : stages.entrySet()) {
       if (!unmeasured.isEmpty()) {
         unmeasured.add(new Unmeasured(stage.getKey(), "not tried"));
         continue;
       }
-      say(stage.getKey());
+      log(stage.getKey());
       try {
         all.add(stage.getValue().run());
       } catch (RuntimeException e) {
-        say("  could not be measured: " + reason(e));
+        log("  could not be measured: " + reason(e));
         unmeasured.add(new Unmeasured(stage.getKey(), reason(e)));
       }
     }
@@ -198,22 +198,22 @@ final class GivenServer implements AutoCloseable {
     return thrown.getClass().getSimpleName();
   }
 
-  private void say(String what) {
+  private void log(String what) {
     progress.println(what);
   }
 
-  private byte[] bareKey(String name) {
+  private byte[] baselineKey(String name) {
     String key = prefix + "bare:" + name;
     values.add(key);
     return key.getBytes(UTF_8);
   }
 
-  private String cached(String name) {
+  private String cacheKey(String name) {
     values.add(prefix + "bench:" + name);
     return name;
   }
 
-  private static double micros(Runnable work) {
+  private static double timeMicros(Runnable work) {
     long start = System.nanoTime();
     work.run();
     return (System.nanoTime() - start) / 1e3;
@@ -228,48 +228,48 @@ final class GivenServer implements AutoCloseable {
         sorted[(sorted.length - 1) / 2], sorted[(int) Math.ceil(0.99 * sorted.length) - 1]);
   }
 
-  private Measured roundTrip() {
+  private StageResult roundTrip() {
     double[] all = new double[rounds * 5];
     for (int i = -rounds; i < all.length; i++) {
-      double took = micros(redis::ping);
+      double took = timeMicros(redis::ping);
       if (i >= 0) {
         all[i] = took;
       }
     }
-    return new Measured("round trip", "us", null, quantiles(all), "PING", "");
+    return new StageResult("round trip", "us", null, quantiles(all), "PING", "");
   }
 
-  private Measured hit() {
-    String key = cached("hit");
-    byte[] bare = bareKey("hit");
-    redis.set(bare, VALUE, SetArgs.Builder.px(KEY_MILLIS));
+  private StageResult hit() {
+    String key = cacheKey("hit");
+    byte[] bare = baselineKey("hit");
+    redis.set(bare, VALUE, SetArgs.Builder.px(KEY_TTL_MILLIS));
     double[] ours = new double[rounds * 5];
     double[] theirs = new double[ours.length];
     for (int i = -rounds; i < ours.length; i++) {
-      double our = micros(() -> caches.get(0).get(key, asked -> VALUE));
-      double their = micros(() -> requireNonNull(redis.get(bare)));
+      double our = timeMicros(() -> caches.get(0).get(key, asked -> VALUE));
+      double their = timeMicros(() -> requireNonNull(redis.get(bare)));
       if (i >= 0) {
         ours[i] = our;
         theirs[i] = their;
       }
     }
-    return new Measured("hit", "us", quantiles(ours), quantiles(theirs), "GET", "");
+    return new StageResult("hit", "us", quantiles(ours), quantiles(theirs), "GET", "");
   }
 
-  private Measured fill() {
+  private StageResult fill() {
     double[] ours = new double[rounds];
     double[] theirs = new double[rounds];
     for (int i = -Math.min(rounds, 20); i < rounds; i++) {
-      String key = cached("fill" + ++made);
-      byte[] bare = bareKey("fill" + made);
-      byte[] claim = bareKey("claim" + made);
-      double our = micros(() -> caches.get(0).get(key, asked -> VALUE));
+      String key = cacheKey("fill" + ++keyCount);
+      byte[] bare = baselineKey("fill" + keyCount);
+      byte[] claim = baselineKey("claim" + keyCount);
+      double our = timeMicros(() -> caches.get(0).get(key, asked -> VALUE));
       double their =
-          micros(
+          timeMicros(
               () -> {
                 if (redis.get(bare) == null) {
-                  redis.set(claim, VALUE, SetArgs.Builder.nx().px(KEY_MILLIS));
-                  redis.set(bare, VALUE, SetArgs.Builder.px(KEY_MILLIS));
+                  redis.set(claim, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS));
+                  redis.set(bare, VALUE, SetArgs.Builder.px(KEY_TTL_MILLIS));
                 }
               });
       if (i >= 0) {
@@ -277,11 +277,11 @@ final class GivenServer implements AutoCloseable {
         theirs[i] = their;
       }
     }
-    return new Measured(
+    return new StageResult(
         "fill", "us", quantiles(ours), quantiles(theirs), "GET, SET NX PX, SET PX", "");
   }
 
-  private Measured herd() throws InterruptedException {
+  private StageResult herd() throws InterruptedException {
     int herds = Math.max(3, rounds / 20);
     AtomicInteger loads = new AtomicInteger();
     AtomicInteger bareLoads = new AtomicInteger();
@@ -290,10 +290,10 @@ final class GivenServer implements AutoCloseable {
     ExecutorService threads = Executors.newFixedThreadPool(CALLERS);
     try {
       for (int i = 0; i < herds; i++) {
-        String key = cached("herd" + ++made);
-        byte[] bare = bareKey("herd" + made);
+        String key = cacheKey("herd" + ++keyCount);
+        byte[] bare = baselineKey("herd" + keyCount);
         ours.addAll(
-            together(
+            runConcurrently(
                 threads,
                 caller ->
                     caches
@@ -306,13 +306,13 @@ final class GivenServer implements AutoCloseable {
                               return VALUE;
                             })));
         theirs.addAll(
-            together(
+            runConcurrently(
                 threads,
                 caller -> {
                   if (redis.get(bare) == null) {
                     bareLoads.incrementAndGet();
                     TimeUnit.MILLISECONDS.sleep(LOAD_MILLIS);
-                    redis.set(bare, VALUE, SetArgs.Builder.px(KEY_MILLIS));
+                    redis.set(bare, VALUE, SetArgs.Builder.px(KEY_TTL_MILLIS));
                   }
                   return VALUE;
                 }));
@@ -320,7 +320,7 @@ final class GivenServer implements AutoCloseable {
     } finally {
       threads.shutdownNow();
     }
-    return new Measured(
+    return new StageResult(
         "herd",
         "us",
         quantiles(ours.stream().mapToDouble(Double::doubleValue).toArray()),
@@ -340,7 +340,7 @@ final class GivenServer implements AutoCloseable {
     @Nullable Object run(int caller) throws Exception;
   }
 
-  private static List<Double> together(ExecutorService threads, Call call)
+  private static List<Double> runConcurrently(ExecutorService threads, Call call)
       throws InterruptedException {
     CountDownLatch begin = new CountDownLatch(1);
     List<Future<Double>> all = new ArrayList<>();
@@ -367,14 +367,14 @@ final class GivenServer implements AutoCloseable {
     return took;
   }
 
-  private Measured handOver() throws InterruptedException {
-    chooseLease();
+  private StageResult handOver() throws InterruptedException {
+    chooseLockName();
     int times = Math.max(10, rounds / 4);
     double[] ours = new double[times];
     double[] theirs = new double[times];
     LeaseOptions options =
         LeaseOptions.defaults().leaseTime(Duration.ofSeconds(20)).waitTime(Duration.ofSeconds(30));
-    byte[] lock = bareKey("lock");
+    byte[] lock = baselineKey("lock");
     ExecutorService other = Executors.newSingleThreadExecutor();
     try {
       for (int i = 0; i < times; i++) {
@@ -392,13 +392,13 @@ final class GivenServer implements AutoCloseable {
         pause();
         long released = System.nanoTime();
         mine.release();
-        ours[i] = (value(theirTurn) - released) / 1e3;
+        ours[i] = (await(theirTurn) - released) / 1e3;
 
-        redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_MILLIS));
+        redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS));
         Future<Long> bareTurn =
             other.submit(
                 () -> {
-                  while (redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_MILLIS)) == null) {
+                  while (redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS)) == null) {
                     TimeUnit.MILLISECONDS.sleep(ThreadLocalRandom.current().nextLong(20, 81));
                   }
                   return System.nanoTime();
@@ -407,13 +407,13 @@ final class GivenServer implements AutoCloseable {
         long freed = System.nanoTime();
         byte[][] keys = {lock};
         redis.eval(DELETE_IF_EQUAL, ScriptOutputType.INTEGER, keys, VALUE);
-        theirs[i] = (value(bareTurn) - freed) / 1e3;
+        theirs[i] = (await(bareTurn) - freed) / 1e3;
         redis.del(lock);
       }
     } finally {
       other.shutdownNow();
     }
-    return new Measured(
+    return new StageResult(
         "lease hand-over",
         "us",
         quantiles(ours),
@@ -429,7 +429,7 @@ final class GivenServer implements AutoCloseable {
     TimeUnit.MILLISECONDS.sleep(ThreadLocalRandom.current().nextLong(50, 100));
   }
 
-  private static long value(Future<Long> future) throws InterruptedException {
+  private static long await(Future<Long> future) throws InterruptedException {
     try {
       return future.get();
     } catch (ExecutionException e) {
@@ -441,8 +441,8 @@ final class GivenServer implements AutoCloseable {
    * Looks for a lock name whose fencing counter does not exist yet. All names in a bucket share one
    * counter, so an existing counter belongs to the user's locks.
    */
-  private void chooseLease() {
-    for (int i = 0; i < NAMES_TRIED && !counterIsOurs; i++) {
+  private void chooseLockName() {
+    for (int i = 0; i < MAX_NAME_ATTEMPTS && !counterIsOurs; i++) {
       leaseName = prefix + "lease" + i;
       counter = counterOf(leaseName);
       counterIsOurs = redis.exists(counter.getBytes(UTF_8)) == 0;
@@ -498,7 +498,7 @@ final class GivenServer implements AutoCloseable {
     try {
       removeKeys();
     } catch (RedisException e) {
-      say(
+      log(
           "The keys of this run were not removed; all but a counter expire within two minutes: "
               + reason(e));
     } finally {

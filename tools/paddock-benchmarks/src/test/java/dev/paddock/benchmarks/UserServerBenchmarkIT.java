@@ -34,7 +34,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Somebody's server, which holds data before and holds the same afterwards. */
 @Tag("any-jdk")
 @Tag("full")
-final class GivenServerIT {
+final class UserServerBenchmarkIT {
   private static final String PASSWORD = "geheim-7f3a";
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -47,7 +47,7 @@ final class GivenServerIT {
   }
 
   private int measure(String uri, @Nullable String password, boolean json, @Nullable Path plot) {
-    return BenchmarkCommand.runOn(
+    return BenchmarkCommand.runOnUserServer(
         uri,
         password,
         20,

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Formats the results of {@link GivenServer} as a table, a bar chart or JSON. */
-final class GivenReport {
-  private static final int BAR_MAX = 60;
+/** Formats the results of {@link UserServerBenchmark} as a table, a bar chart or JSON. */
+final class UserServerReport {
+  private static final int MAX_BAR_WIDTH = 60;
 
-  private GivenReport() {}
+  private UserServerReport() {}
 
-  static String table(List<GivenServer.Measured> all) {
+  static String table(List<UserServerBenchmark.StageResult> all) {
     StringBuilder text = new StringBuilder();
     text.append(
         String.format(
@@ -26,15 +26,15 @@ final class GivenReport {
             "baseline p50       p99",
             "ratio",
             "baseline"));
-    for (GivenServer.Measured each : all) {
-      GivenServer.Quantiles ours = each.paddock();
+    for (UserServerBenchmark.StageResult each : all) {
+      UserServerBenchmark.Quantiles ours = each.paddock();
       text.append(
           String.format(
               Locale.ROOT,
               "%-16s %25s %25s %7s  %s%n",
               each.what(),
-              ours == null ? "" : pair(ours),
-              pair(each.bare()),
+              ours == null ? "" : formatQuantiles(ours),
+              formatQuantiles(each.bare()),
               ours == null
                   ? ""
                   : String.format(Locale.ROOT, "%.2f", ours.p50() / each.bare().p50()),
@@ -46,18 +46,18 @@ final class GivenReport {
     return text.toString();
   }
 
-  private static String pair(GivenServer.Quantiles micros) {
+  private static String formatQuantiles(UserServerBenchmark.Quantiles micros) {
     return String.format(Locale.ROOT, "%12.3f%10.3f", micros.p50() / 1e3, micros.p99() / 1e3);
   }
 
   /** Draws a text bar chart. Bars start at zero, and each measurement has its own scale. */
-  static String plot(List<GivenServer.Measured> all) {
+  static String plot(List<UserServerBenchmark.StageResult> all) {
     StringBuilder text = new StringBuilder();
     text.append(
         String.format(
             "p50 (#) and up to p99 (-), in ms; bars begin at 0, each block has its own scale%n"));
-    for (GivenServer.Measured each : all) {
-      GivenServer.Quantiles ours = each.paddock();
+    for (UserServerBenchmark.StageResult each : all) {
+      UserServerBenchmark.Quantiles ours = each.paddock();
       double most = Math.max(each.bare().p99(), ours == null ? 0 : ours.p99());
       text.append(String.format("%n%s%n", each.what()));
       if (ours != null) {
@@ -68,19 +68,20 @@ final class GivenReport {
     return text.toString();
   }
 
-  private static String bar(String name, GivenServer.Quantiles micros, double most) {
-    int half = (int) Math.round(BAR_MAX * micros.p50() / most);
-    int nearlyAll = (int) Math.round(BAR_MAX * micros.p99() / most);
+  private static String bar(String name, UserServerBenchmark.Quantiles micros, double most) {
+    int p50Width = (int) Math.round(MAX_BAR_WIDTH * micros.p50() / most);
+    int p99Width = (int) Math.round(MAX_BAR_WIDTH * micros.p99() / most);
     return String.format(
         Locale.ROOT,
-        "  %-8s|%-" + BAR_MAX + "s| %.3f, %.3f%n",
+        "  %-8s|%-" + MAX_BAR_WIDTH + "s| %.3f, %.3f%n",
         name,
-        "#".repeat(half) + "-".repeat(Math.max(0, nearlyAll - half)),
+        "#".repeat(p50Width) + "-".repeat(Math.max(0, p99Width - p50Width)),
         micros.p50() / 1e3,
         micros.p99() / 1e3);
   }
 
-  static String json(String server, List<GivenServer.Measured> all, List<Unmeasured> unmeasured) {
+  static String json(
+      String server, List<UserServerBenchmark.StageResult> all, List<Unmeasured> unmeasured) {
     Map<String, Object> report = new LinkedHashMap<>();
     report.put("server", server);
     report.put("measured", all);

@@ -14,15 +14,15 @@ import java.util.UUID;
  * The lower bound for a cold fill with three commands: GET, claim and store. Requests are padded to
  * the length of Paddock's. It does not support concurrent callers of a key.
  */
-final class StepsReader extends ScriptsReader {
+final class ThreeCommandReader extends ScriptsReader {
   /** Stands in for the extra arguments of Paddock's GET_OR_ACQUIRE: times, an epoch and modes. */
   private static final byte[] CLAIM_PADDING = new byte[70];
 
   /** Stands in for the extra arguments of Paddock's FILL: owner, epoch and sequence number. */
-  private static final byte[] FINISH_PADDING = new byte[60];
+  private static final byte[] STORE_PADDING = new byte[60];
 
-  StepsReader(String uri) {
-    super(uri, LuaScript.own("claim.lua"), LuaScript.own("finish.lua"));
+  ThreeCommandReader(String uri) {
+    super(uri, LuaScript.ofBaseline("claim.lua"), LuaScript.ofBaseline("finish.lua"));
   }
 
   @Override
@@ -35,7 +35,7 @@ final class StepsReader extends ScriptsReader {
     byte[][] keys = {key, LuaScript.bytes("claim:steps:" + name)};
     List<byte[]> claimed =
         redis.evalsha(
-            claim,
+            claimSha,
             ScriptOutputType.MULTI,
             keys,
             LuaScript.bytes(UUID.randomUUID().toString()),
@@ -45,15 +45,15 @@ final class StepsReader extends ScriptsReader {
       throw new BenchmarkException("another caller has claimed " + name, null);
     }
     byte[] loaded = source.load();
-    byte[] stored = behindHeader(loaded);
+    byte[] stored = withHeader(loaded);
     redis.evalsha(
-        finish,
+        storeSha,
         ScriptOutputType.STATUS,
         keys,
         stored,
         LuaScript.bytes(LuaScript.TTL_MILLIS),
         new byte[0],
-        FINISH_PADDING);
+        STORE_PADDING);
     return loaded;
   }
 }

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-final class LineTest {
-  private static Line ratio(double ours, double bound, Target target) {
+final class ResultLineTest {
+  private static ResultLine ratio(double ours, double baseline, Target target) {
     Pairs pairs = new Pairs();
-    pairs.add(ours, bound);
-    return new Row(Figure.HIT, "id", "1 thread", "/s", target).of(pairs);
+    pairs.add(ours, baseline);
+    return new Row(Benchmark.HIT, "id", "1 thread", "/s", target).of(pairs);
   }
 
   @Test
@@ -30,34 +30,38 @@ final class LineTest {
   @Test
   void target_ofAValue_looksAtPaddocksValue() {
     double[] values = {24, 24, 30};
-    Line line = new Row(Figure.HERD, "id", "commands", "", Target.atMost(24)).of(values);
+    ResultLine line = new Row(Benchmark.HERD, "id", "commands", "", Target.atMost(24)).of(values);
     assertThat(line.reached()).isTrue();
     assertThat(line.min()).isEqualTo(24);
     assertThat(line.max()).isEqualTo(30);
-    assertThat(new Row(Figure.HERD, "id", "", "", Target.atMost(23)).of(values).reached())
+    assertThat(new Row(Benchmark.HERD, "id", "", "", Target.atMost(23)).of(values).reached())
         .isFalse();
   }
 
   @Test
   void target_ofARatioWithoutABound_isRefused() {
-    Line line = new Row(Figure.HERD, "id", "", "", Target.ratioAtMost(1)).of(new double[] {1});
+    ResultLine line =
+        new Row(Benchmark.HERD, "id", "", "", Target.ratioAtMost(1)).of(new double[] {1});
     assertThatThrownBy(line::reached).isInstanceOf(IllegalStateException.class);
   }
 
   @Test
   void target_withinTheInterval_isUnresolvedOnEitherSide() {
-    Line above = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 98, 99));
-    Line below = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 99));
+    ResultLine above = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 98, 99));
+    ResultLine below = Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 99));
 
-    assertThat(List.of(above, below)).extracting(Line::reached).containsExactly(true, false);
-    assertThat(List.of(above, below)).extracting(Line::resolved).containsOnly(false);
-    assertThat(List.of(above, below)).noneMatch(Line::missed).noneMatch(Line::showsNoDifference);
+    assertThat(List.of(above, below)).extracting(ResultLine::reached).containsExactly(true, false);
+    assertThat(List.of(above, below)).extracting(ResultLine::resolved).containsOnly(false);
+    assertThat(List.of(above, below))
+        .noneMatch(ResultLine::missed)
+        .noneMatch(ResultLine::showsNoDifference);
     assertThat(Rows.SPRING_16.of(PublicationTest.pairs(100, 90, 91, 94)).missed()).isTrue();
   }
 
   @Test
   void outliers_amongManySamples_hideNeitherADifferenceNorAMiss() {
-    Line line = Rows.SPRING_16.of(PublicationTest.pairs(100, 20, 80, 81, 82, 83, 84, 85, 86, 150));
+    ResultLine line =
+        Rows.SPRING_16.of(PublicationTest.pairs(100, 20, 80, 81, 82, 83, 84, 85, 86, 150));
 
     assertThat(line.max()).isEqualTo(1.5);
     assertThat(line.showsNoDifference()).isFalse();

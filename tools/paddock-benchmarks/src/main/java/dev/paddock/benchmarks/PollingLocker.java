@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>It has no fencing tokens, renewal or expiry detection, and a lost reply is an error.
  */
-final class RecipeLocker implements Locker {
+final class PollingLocker implements Locker {
   private static final long POLL_MILLIS_MIN = 20;
   private static final long POLL_MILLIS_MAX = 80;
 
@@ -29,7 +29,7 @@ final class RecipeLocker implements Locker {
   private final RedisCommands<byte[], byte[]> redis;
   private final String release;
 
-  RecipeLocker(String uri) {
+  PollingLocker(String uri) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
@@ -37,14 +37,14 @@ final class RecipeLocker implements Locker {
   }
 
   @Override
-  public Held acquire(String name) throws InterruptedException {
+  public HeldLock acquire(String name) throws InterruptedException {
     byte[] key = LuaScript.bytes("lock:" + name);
     byte[] owner = LuaScript.bytes(UUID.randomUUID().toString());
     while (!"OK".equals(redis.set(key, owner, SetArgs.Builder.nx().px(LuaScript.LEASE_MILLIS)))) {
       TimeUnit.MILLISECONDS.sleep(
           ThreadLocalRandom.current().nextLong(POLL_MILLIS_MIN, POLL_MILLIS_MAX + 1));
     }
-    return new Held() {
+    return new HeldLock() {
       @Override
       public long token() {
         return 0;

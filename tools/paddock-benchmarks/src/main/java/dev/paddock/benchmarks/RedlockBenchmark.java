@@ -33,53 +33,53 @@ import java.util.function.Function;
  * plain Lettuce and wait for the slowest reply. One sends a minimal script. The other sends
  * Paddock's scripts, to separate their cost from the cost in the JVM. Not thread-safe.
  */
-final class Quorum implements AutoCloseable {
+final class RedlockBenchmark implements AutoCloseable {
   private static final LeaseOptions OPTIONS =
       LeaseOptions.defaults().leaseTime(Duration.ofMillis(LuaScript.LEASE_MILLIS));
-  private static final long LIMIT_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   // These names are specified in docs/internals/protocol.md.
   private static final byte[] COUNTERS = LuaScript.bytes("pdk:{redlock}:c");
   private static final byte[] EPOCH = LuaScript.bytes("pdk:{redlock}:e");
   private static final byte[] FINGERPRINT = LuaScript.bytes("f");
-  private static final byte[] BY_HAND = LuaScript.bytes("pdk:{redlock}:l:by-hand");
+  private static final byte[] SCRIPTS_ONLY_KEY = LuaScript.bytes("pdk:{redlock}:l:by-hand");
 
   private static final int BUCKETS = 1024;
   private static final String NAME = "quorum";
   private static final byte[] BUCKET =
       LuaScript.bytes(SlotHash.getSlot(LuaScript.bytes(NAME)) % BUCKETS);
 
-  private static final byte[] BARE_KEY = LuaScript.bytes("bare:lock");
-  private static final byte[] BARE_COUNTERS = LuaScript.bytes("bare:counters");
+  private static final byte[] BASELINE_KEY = LuaScript.bytes("bare:lock");
+  private static final byte[] BASELINE_COUNTERS = LuaScript.bytes("bare:counters");
 
   /** The minimal vote with a fencing token: takes the lock if free, and increments a counter. */
-  private static final byte[] BARE_VOTE =
+  private static final byte[] BASELINE_VOTE =
       LuaScript.bytes(
           "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then"
               + " return redis.call('HINCRBY', KEYS[2], ARGV[3], 1) end"
               + " return 0");
 
-  private static final String CALLS = "cmdstat_evalsha:calls=";
+  private static final String EVALSHA_STAT_PREFIX = "cmdstat_evalsha:calls=";
 
   private final LeaseLock leases;
   private final RedisClient client = RedisClient.create();
   private final List<RedisAsyncCommands<byte[], byte[]>> servers = new ArrayList<>();
-  private final String bareVote;
-  private final String ownVote;
-  private final String ownCommit;
+  private final String baselineVoteSha;
+  private final String voteSha;
+  private final String commitSha;
   private final byte[] fingerprint;
 
-  Quorum(List<String> uris) throws Exception {
+  RedlockBenchmark(List<String> uris) throws Exception {
     leases = LeaseLock.newBuilder().store(LettuceRedis.redlock(uris)).build();
     for (String uri : uris) {
       servers.add(client.connect(ByteArrayCodec.INSTANCE, RedisURI.create(uri)).async());
     }
-    bareVote = all(redis -> redis.scriptLoad(BARE_VOTE)).get(0);
+    baselineVoteSha = sendToAll(redis -> redis.scriptLoad(BASELINE_VOTE)).get(0);
     byte[] vote = LuaScript.ofRedlock("redlock_acquire.lua");
     byte[] commit = LuaScript.ofRedlock("redlock_commit.lua");
-    ownVote = all(redis -> redis.scriptLoad(vote)).get(0);
-    ownCommit = all(redis -> redis.scriptLoad(commit)).get(0);
-    fingerprint = all(redis -> redis.hget(EPOCH, FINGERPRINT)).get(0);
+    voteSha = sendToAll(redis -> redis.scriptLoad(vote)).get(0);
+    commitSha = sendToAll(redis -> redis.scriptLoad(commit)).get(0);
+    fingerprint = sendToAll(redis -> redis.hget(EPOCH, FINGERPRINT)).get(0);
   }
 
   /**
@@ -87,29 +87,29 @@ final class Quorum implements AutoCloseable {
    *
    * @param commit whether to force a COMMIT round in every acquisition
    */
-  Report.Paired measure(boolean commit, int pairs) throws Exception {
-    level(0);
+  Reply.RedlockTimes measure(boolean commit, int pairs) throws Exception {
+    setCounters(0);
     long callsBefore = scriptCalls();
     List<Long> nanos = new ArrayList<>();
-    List<Long> boundNanos = new ArrayList<>();
-    List<Long> handNanos = new ArrayList<>();
+    List<Long> baselineNanos = new ArrayList<>();
+    List<Long> scriptsOnlyNanos = new ArrayList<>();
     for (int i = 0; i < pairs; i++) {
       if (commit) {
-        level(1);
+        setCounters(1);
       }
-      settle();
-      nanos.add(acquire());
-      settle();
-      boundNanos.add(bare());
-      settle();
-      handNanos.add(byHand(commit));
+      pingAll();
+      nanos.add(timePaddock());
+      pingAll();
+      baselineNanos.add(timeBaseline());
+      pingAll();
+      scriptsOnlyNanos.add(timeScriptsOnly(commit));
     }
-    settle();
+    pingAll();
     double calls = (scriptCalls() - callsBefore) / (double) (pairs * servers.size());
-    return new Report.Paired(nanos, boundNanos, handNanos, calls - (commit ? 3 : 2));
+    return new Reply.RedlockTimes(nanos, baselineNanos, scriptsOnlyNanos, calls - (commit ? 3 : 2));
   }
 
-  private long acquire() {
+  private long timePaddock() {
     long start = System.nanoTime();
     Lease lease =
         leases
@@ -123,24 +123,25 @@ final class Quorum implements AutoCloseable {
     return nanos;
   }
 
-  private long bare() throws Exception {
+  private long timeBaseline() throws Exception {
     long start = System.nanoTime();
     byte[] owner = LuaScript.bytes(UUID.randomUUID().toString());
-    byte[][] keys = {BARE_KEY, BARE_COUNTERS};
+    byte[][] keys = {BASELINE_KEY, BASELINE_COUNTERS};
     byte[][] args = {owner, LuaScript.bytes(LuaScript.LEASE_MILLIS), BUCKET};
-    List<Long> votes = all(redis -> redis.evalsha(bareVote, ScriptOutputType.INTEGER, keys, args));
+    List<Long> votes =
+        sendToAll(redis -> redis.evalsha(baselineVoteSha, ScriptOutputType.INTEGER, keys, args));
     long nanos = System.nanoTime() - start;
     if (votes.contains(0L)) {
       throw new IllegalStateException("could not acquire an uncontended lock");
     }
-    all(redis -> redis.del(BARE_KEY));
+    sendToAll(redis -> redis.del(BASELINE_KEY));
     return nanos;
   }
 
-  private long byHand(boolean commit) throws Exception {
+  private long timeScriptsOnly(boolean commit) throws Exception {
     long start = System.nanoTime();
     byte[] owner = LuaScript.bytes(UUID.randomUUID().toString());
-    byte[][] keys = {BY_HAND, COUNTERS, EPOCH};
+    byte[][] keys = {SCRIPTS_ONLY_KEY, COUNTERS, EPOCH};
     byte[][] vote = {
       owner,
       LuaScript.bytes(LuaScript.LEASE_MILLIS),
@@ -150,23 +151,25 @@ final class Quorum implements AutoCloseable {
       fingerprint
     };
     byte[] greatest =
-        this.<List<byte[]>>all(redis -> redis.evalsha(ownVote, ScriptOutputType.MULTI, keys, vote))
+        this.<List<byte[]>>sendToAll(
+                redis -> redis.evalsha(voteSha, ScriptOutputType.MULTI, keys, vote))
             .stream()
-            .map(reply -> answer(reply, "GRANTED"))
+            .map(reply -> parseToken(reply, "GRANTED"))
             .max(Arrays::compare)
             .orElseThrow();
     if (commit) {
       byte[][] args = {owner, greatest, BUCKET, fingerprint};
-      this.<List<byte[]>>all(redis -> redis.evalsha(ownCommit, ScriptOutputType.MULTI, keys, args))
-          .forEach(reply -> answer(reply, "OK"));
+      this.<List<byte[]>>sendToAll(
+              redis -> redis.evalsha(commitSha, ScriptOutputType.MULTI, keys, args))
+          .forEach(reply -> parseToken(reply, "OK"));
     }
     long nanos = System.nanoTime() - start;
-    all(redis -> redis.del(BY_HAND));
+    sendToAll(redis -> redis.del(SCRIPTS_ONLY_KEY));
     return nanos;
   }
 
   /** Checks the status of a script's reply, and returns its fencing token. */
-  private static byte[] answer(List<byte[]> reply, String expected) {
+  private static byte[] parseToken(List<byte[]> reply, String expected) {
     String status = new String(reply.get(0), StandardCharsets.US_ASCII);
     if (!status.equals(expected)) {
       throw new IllegalStateException("a Redlock script returned " + status);
@@ -175,29 +178,30 @@ final class Quorum implements AutoCloseable {
   }
 
   /** Sends a command to all servers concurrently, and waits for every reply. */
-  private <T> List<T> all(Function<RedisAsyncCommands<byte[], byte[]>, RedisFuture<T>> command)
+  private <T> List<T> sendToAll(
+      Function<RedisAsyncCommands<byte[], byte[]>, RedisFuture<T>> command)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<CompletableFuture<T>> answers = new ArrayList<>();
     for (RedisAsyncCommands<byte[], byte[]> redis : servers) {
       answers.add(command.apply(redis).toCompletableFuture());
     }
     CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-        .get(LIMIT_SECONDS, TimeUnit.SECONDS);
+        .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     return answers.stream().map(CompletableFuture::join).toList();
   }
 
   /** Lets the slower servers catch up, because Paddock waits only for a majority. */
-  private void settle() throws Exception {
-    all(RedisAsyncCommands::ping);
+  private void pingAll() throws Exception {
+    sendToAll(RedisAsyncCommands::ping);
   }
 
   /**
    * Sets server i's fencing counter to the highest counter plus {@code i * step}. A nonzero step
    * makes all votes differ, which forces a COMMIT round.
    */
-  private void level(int step) throws Exception {
+  private void setCounters(int step) throws Exception {
     long greatest = 1;
-    for (byte[] counter : all(redis -> redis.hget(COUNTERS, BUCKET))) {
+    for (byte[] counter : sendToAll(redis -> redis.hget(COUNTERS, BUCKET))) {
       greatest =
           counter == null
               ? greatest
@@ -209,15 +213,16 @@ final class Quorum implements AutoCloseable {
       answers.add(servers.get(i).hset(COUNTERS, BUCKET, counter).toCompletableFuture());
     }
     CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-        .get(LIMIT_SECONDS, TimeUnit.SECONDS);
+        .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Returns the total number of EVALSHA calls on all servers. */
   private long scriptCalls() throws Exception {
-    return all(redis -> redis.info("commandstats")).stream()
+    return sendToAll(redis -> redis.info("commandstats")).stream()
         .flatMap(String::lines)
-        .filter(line -> line.startsWith(CALLS))
-        .mapToLong(line -> Long.parseLong(line.substring(CALLS.length(), line.indexOf(','))))
+        .filter(line -> line.startsWith(EVALSHA_STAT_PREFIX))
+        .mapToLong(
+            line -> Long.parseLong(line.substring(EVALSHA_STAT_PREFIX.length(), line.indexOf(','))))
         .sum();
   }
 

@@ -5,25 +5,25 @@
 package dev.paddock.benchmarks;
 
 /** An implementation that the benchmarks measure: Paddock, a baseline or another library. */
-enum Way {
+enum Contender {
   /** Paddock on Lettuce. */
   PADDOCK,
   /** Calls the loader directly, to warm up the harness. */
   UNCACHED,
   /** A plain GET on one Lettuce connection, as the baseline for hits. */
-  PLAIN,
+  PLAIN_GET,
   /** A claim script and a script that stores and publishes, without failure handling. */
-  BARE,
+  SINGLE_FLIGHT,
   /** GET, claim and store in sequence, padded to the length of Paddock's requests. */
-  STEPS,
+  THREE_COMMANDS,
   /** GET and Paddock's scripts, sent directly through Lettuce. */
-  OWN_SCRIPTS,
+  SCRIPTS_ONLY,
   /** The usual hand-written lock: SET NX PX with polling. */
-  RECIPE,
+  POLLING_LOCK,
   /** Paddock on Jedis. */
   JEDIS,
   /** A plain GET on one Jedis connection per thread, as the baseline for hits through Jedis. */
-  SOCKET,
+  PLAIN_JEDIS,
   /** Paddock with a near cache. */
   PADDOCK_NEAR,
   /** A separate Caffeine cache in each process. */
@@ -33,7 +33,7 @@ enum Way {
   /** Like {@link #SPRING}, with the writer that locks the whole cache. */
   SPRING_LOCKING,
   /** {@code @Cacheable} on a RedisCacheManager, without Paddock. */
-  ANNOTATED,
+  PLAIN_SPRING,
   /** {@code @Cacheable} on a RedisCacheManager that Paddock has adopted. */
   ADOPTED,
   /** Like {@link #ADOPTED}, with early refresh. */
@@ -41,7 +41,7 @@ enum Way {
   /** Like {@link #ADOPTED}, with {@code protection=observe}. */
   OBSERVED,
   /** Like {@link #ADOPTED}, with {@code protection=off}. */
-  SWITCHED_OFF,
+  UNPROTECTED,
   /** {@code @Cacheable} on the {@link MinimalWriter}, without Paddock. */
   MINIMAL_WRITER,
   /** Redisson's RBucket, filled under an RLock. */

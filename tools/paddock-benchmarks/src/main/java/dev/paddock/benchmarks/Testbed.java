@@ -21,36 +21,36 @@ import org.jspecify.annotations.Nullable;
  * The Redis server and worker JVMs that the benchmarks run on. They all stop when this object is
  * closed or this JVM exits, even if it is killed.
  */
-final class Bench implements AutoCloseable {
-  static final Duration LIMIT = Duration.ofMinutes(5);
+final class Testbed implements AutoCloseable {
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private static final long QUIET_MILLIS = 20;
-  private static final int QUIET_LOOKS = 5;
-  private static final int QUIET_LOOKS_MAX = 500;
+  private static final long POLL_MILLIS = 20;
+  private static final int IDLE_POLLS = 5;
+  private static final int MAX_POLLS = 500;
 
-  private static final List<String> FLEET_ARGUMENTS =
+  private static final List<String> FLEET_JVM_OPTIONS =
       List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:-UseDynamicNumberOfCompilerThreads");
-  private static final List<String> SINGLE_ARGUMENTS = List.of("-Xms512m", "-Xmx1g");
+  private static final List<String> SINGLE_JVM_OPTIONS = List.of("-Xms512m", "-Xmx1g");
 
   private final Scale scale;
   private final PrintStream progress;
   private final Set<WorkerProcess> workers = ConcurrentHashMap.newKeySet();
-  private final Thread reaper = new Thread(this::reap, "benchmark-reaper");
+  private final Thread shutdownHook = new Thread(this::killChildren, "benchmark-reaper");
   private final RedisServerProcess server;
   private final List<WorkerProcess> fleet = new ArrayList<>();
-  private volatile boolean ending;
+  private volatile boolean shuttingDown;
   private @Nullable Herds herds;
-  private @Nullable List<Line> springCalls;
+  private @Nullable List<ResultLine> springCalls;
 
-  Bench(Scale scale, PrintStream progress) {
+  Testbed(Scale scale, PrintStream progress) {
     this.scale = scale;
     this.progress = progress;
     this.server = RedisServerProcess.start();
-    Runtime.getRuntime().addShutdownHook(reaper);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
-  private void reap() {
-    ending = true;
+  private void killChildren() {
+    shuttingDown = true;
     workers.forEach(WorkerProcess::destroy);
     // JMH does not expose the JVMs that it forks, so find them among the child processes.
     ProcessHandle.current()
@@ -78,7 +78,7 @@ final class Bench implements AutoCloseable {
         .orElse("?");
   }
 
-  void say(String text) {
+  void log(String text) {
     progress.println(text);
     progress.flush();
   }
@@ -91,8 +91,8 @@ final class Bench implements AutoCloseable {
   /** Starts a worker JVM that also stops the given servers if this JVM dies. */
   WorkerProcess startWorker(List<RedisServerProcess> more)
       throws IOException, InterruptedException {
-    WorkerProcess worker = start(SINGLE_ARGUMENTS, more);
-    worker.await(Report.Ready.class, LIMIT);
+    WorkerProcess worker = start(SINGLE_JVM_OPTIONS, more);
+    worker.await(Reply.Ready.class, TIMEOUT);
     return worker;
   }
 
@@ -103,9 +103,9 @@ final class Bench implements AutoCloseable {
     more.forEach(each -> pids.add(each.pid()));
     List<String> options = new ArrayList<>(arguments);
     options.addAll(scale.jvmOptions());
-    WorkerProcess worker = WorkerProcess.start(new Order.Hello(server.uri(), pids), options);
+    WorkerProcess worker = WorkerProcess.start(new Request.Hello(server.uri(), pids), options);
     workers.add(worker);
-    if (ending) {
+    if (shuttingDown) {
       worker.destroy();
     }
     return worker;
@@ -114,9 +114,9 @@ final class Bench implements AutoCloseable {
   /** Returns {@code size} workers of the shared fleet, starting more if necessary. */
   List<WorkerProcess> fleet(int size) throws IOException, InterruptedException {
     while (fleet.size() < size) {
-      WorkerProcess worker = start(FLEET_ARGUMENTS, List.of());
+      WorkerProcess worker = start(FLEET_JVM_OPTIONS, List.of());
       // Start one JVM at a time, or they compete for CPU and time out.
-      worker.await(Report.Ready.class, LIMIT);
+      worker.await(Reply.Ready.class, TIMEOUT);
       fleet.add(worker);
     }
     return List.copyOf(fleet.subList(0, size));
@@ -141,11 +141,11 @@ final class Bench implements AutoCloseable {
   }
 
   /** Returns one benchmark's results from {@link SpringMisses}, which runs only on first use. */
-  List<Line> springCalls(Figure figure) throws IOException, InterruptedException {
+  List<ResultLine> springCalls(Benchmark benchmark) throws IOException, InterruptedException {
     if (springCalls == null) {
       springCalls = SpringMisses.measure(this);
     }
-    return springCalls.stream().filter(line -> line.figure().equals(figure.title())).toList();
+    return springCalls.stream().filter(line -> line.benchmark().equals(benchmark.title())).toList();
   }
 
   /** Returns the command count without periodic commands: Paddock's TIME and Redisson's PING. */
@@ -157,11 +157,11 @@ final class Bench implements AutoCloseable {
   }
 
   /** Waits until no more commands arrive, and returns the command count. */
-  static long commandsAtRest(CommandCounter counter) throws InterruptedException {
+  static long commandsWhenIdle(CommandCounter counter) throws InterruptedException {
     long count = commands(counter);
     int quiet = 0;
-    for (int i = 0; i < QUIET_LOOKS_MAX && quiet < QUIET_LOOKS; i++) {
-      TimeUnit.MILLISECONDS.sleep(QUIET_MILLIS);
+    for (int i = 0; i < MAX_POLLS && quiet < IDLE_POLLS; i++) {
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       long now = commands(counter);
       quiet = now == count ? quiet + 1 : 0;
       count = now;
@@ -174,7 +174,7 @@ final class Bench implements AutoCloseable {
     workers.forEach(WorkerProcess::close);
     server.close();
     try {
-      Runtime.getRuntime().removeShutdownHook(reaper);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
       // The JVM is already shutting down, so the hook cannot be removed.
     }

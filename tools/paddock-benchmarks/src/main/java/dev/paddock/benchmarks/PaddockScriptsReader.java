@@ -13,14 +13,15 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Sends the commands of Paddock's cold fill directly. Comparing Paddock with this reader shows its
- * cost in the JVM, and comparing this reader with {@link StepsReader} shows the scripts' cost.
+ * cost in the JVM, and comparing this reader with {@link ThreeCommandReader} shows the scripts'
+ * cost.
  */
-final class OwnScriptsReader extends ScriptsReader {
+final class PaddockScriptsReader extends ScriptsReader {
   private static final byte[] PLAIN_CHANNELS = {'P'};
   private static final byte[] NO = {'0'};
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
-  OwnScriptsReader(String uri) {
+  PaddockScriptsReader(String uri) {
     super(uri, LuaScript.ofPaddock("get_or_acquire.lua"), LuaScript.ofPaddock("fill.lua"));
   }
 
@@ -47,7 +48,7 @@ final class OwnScriptsReader extends ScriptsReader {
     byte[] grant = LuaScript.bytes(owner + "0000000001");
     byte[] granted =
         redis.evalsha(
-            claim,
+            claimSha,
             ScriptOutputType.VALUE,
             keys,
             grant,
@@ -56,7 +57,7 @@ final class OwnScriptsReader extends ScriptsReader {
             millis(WallClock.micros() / 1000 + LuaScript.LEASE_MILLIS),
             LuaScript.bytes("NORMAL"),
             NO,
-            NOTHING,
+            EMPTY,
             PLAIN_CHANNELS);
     String[] answer = new String(granted, UTF_8).split(" ", 6);
     if (!answer[0].equals("GRANTED")) {
@@ -65,10 +66,10 @@ final class OwnScriptsReader extends ScriptsReader {
     // The lease is identified by its owner, and by the epoch and sequence number from Redis.
     byte[] held = LuaScript.bytes(owner.substring(0, 33) + answer[3] + " " + answer[4]);
     byte[] loaded = source.load();
-    byte[] stored = behindHeader(loaded);
+    byte[] stored = withHeader(loaded);
     byte[] filled =
         redis.evalsha(
-            finish,
+            storeSha,
             ScriptOutputType.VALUE,
             keys,
             held,

@@ -26,24 +26,24 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>This is a baseline, not a usable cache. Claims are not renewed, a lost message blocks its
  * waiters forever, invalidation is not supported, and every process receives every value.
  */
-final class BareReader implements Reader {
+final class SingleFlightReader implements Reader {
   private static final byte[] CHANNEL = LuaScript.bytes("bare:fills");
 
   private final RedisClient client;
   private final StatefulRedisConnection<byte[], byte[]> connection;
   private final StatefulRedisPubSubConnection<byte[], byte[]> fills;
   private final RedisCommands<byte[], byte[]> redis;
-  private final ConcurrentHashMap<String, CompletableFuture<byte[]>> flights =
+  private final ConcurrentHashMap<String, CompletableFuture<byte[]>> inFlightLoads =
       new ConcurrentHashMap<>();
-  private final String claim;
-  private final String finish;
+  private final String claimSha;
+  private final String storeSha;
 
-  BareReader(String uri) {
+  SingleFlightReader(String uri) {
     client = RedisClient.create(uri);
     connection = client.connect(ByteArrayCodec.INSTANCE);
     redis = connection.sync();
-    claim = redis.scriptLoad(LuaScript.own("claim.lua"));
-    finish = redis.scriptLoad(LuaScript.own("finish.lua"));
+    claimSha = redis.scriptLoad(LuaScript.ofBaseline("claim.lua"));
+    storeSha = redis.scriptLoad(LuaScript.ofBaseline("finish.lua"));
     fills = client.connectPubSub(ByteArrayCodec.INSTANCE);
     fills.addListener(
         new RedisPubSubAdapter<>() {
@@ -60,7 +60,7 @@ final class BareReader implements Reader {
     while (message[end] != '\n') {
       end++;
     }
-    CompletableFuture<byte[]> flight = flights.remove(new String(message, 0, end, UTF_8));
+    CompletableFuture<byte[]> flight = inFlightLoads.remove(new String(message, 0, end, UTF_8));
     if (flight != null) {
       flight.complete(Arrays.copyOfRange(message, end + 1, message.length));
     }
@@ -70,7 +70,7 @@ final class BareReader implements Reader {
   public byte[] read(String name, Source source) {
     String key = "bare:" + name;
     CompletableFuture<byte[]> mine = new CompletableFuture<>();
-    CompletableFuture<byte[]> other = flights.putIfAbsent(key, mine);
+    CompletableFuture<byte[]> other = inFlightLoads.putIfAbsent(key, mine);
     if (other != null) {
       return other.join();
     }
@@ -80,7 +80,7 @@ final class BareReader implements Reader {
       byte[][] keys = {keyBytes, LuaScript.bytes("claim:" + key)};
       List<byte[]> claimed =
           redis.evalsha(
-              claim,
+              claimSha,
               ScriptOutputType.MULTI,
               keys,
               LuaScript.bytes(UUID.randomUUID().toString()),
@@ -90,7 +90,7 @@ final class BareReader implements Reader {
         case "GRANTED" -> {
           value = source.load();
           redis.evalsha(
-              finish,
+              storeSha,
               ScriptOutputType.STATUS,
               keys,
               value,
@@ -102,7 +102,7 @@ final class BareReader implements Reader {
         }
       }
     }
-    flights.remove(key, mine);
+    inFlightLoads.remove(key, mine);
     mine.complete(value);
     return value;
   }

@@ -1,0 +1,54 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.benchmarks;
+
+import java.util.List;
+import java.util.Optional;
+
+/** A headline result, with a description for readers who do not know the benchmarks. */
+record HeadlineResult(Row row, String description) {
+  /** Any scale will do, because the headline rows are the same in quick and full runs. */
+  private static final Scale SCALE = Scale.fullRun(1);
+
+  /** The headline results in display order, starting with adopted Spring caches. */
+  static final List<HeadlineResult> ALL =
+      List.of(
+          new HeadlineResult(
+              Rows.traffic(Mix.HOT_WRITES).rate(), "Spring mix: 10 connections, hot keys written"),
+          new HeadlineResult(
+              Rows.traffic(Mix.EVEN_WRITES).rate(),
+              "Spring mix: 10 connections, writes spread evenly"),
+          new HeadlineResult(Rows.traffic(Mix.CPU_BOUND).rate(), "Spring mix: limited by CPU"),
+          new HeadlineResult(Rows.MIX_ADDED_CPU, "Spring mix: limited by CPU, added CPU per call"),
+          new HeadlineResult(
+              Rows.springLoads(SCALE), "Spring: loads when 200 callers miss one key"),
+          new HeadlineResult(Rows.SPRING_16, "Spring: hits, 16 threads"),
+          new HeadlineResult(Rows.SPRING_MISS, "Spring: misses of a 1 ms method, 16 threads"),
+          new HeadlineResult(Rows.MISS_VS_MINIMAL, "Spring: misses, against the minimal writer"),
+          new HeadlineResult(Rows.PUT, "Spring: puts, 16 threads"),
+          new HeadlineResult(Rows.recoveryTime(SCALE), "Spring: time to recover from an overload"),
+          new HeadlineResult(Rows.STUCK_KEYS, "Spring: keys left uncached after an overload"),
+          new HeadlineResult(
+              Rows.EARLY_REFRESH.waits(), "Spring: waits on hot keys, with early refresh"),
+          new HeadlineResult(Rows.EARLY_REFRESH.loads(), "Spring: loads, with early refresh"),
+          new HeadlineResult(
+              Rows.EARLY_REFRESH.commands(), "Spring: Redis commands, with early refresh"),
+          new HeadlineResult(Rows.OPEN_IN_VIEW, "Spring: requests with open-in-view"),
+          new HeadlineResult(Rows.HUNG_REDIS_CALL, "Spring: the second herd while Redis hangs"),
+          new HeadlineResult(Rows.OUTBOX_SPRING, "Spring: a write through the outbox"),
+          new HeadlineResult(Rows.HIT_16, "Java API: hits, against Lettuce's GET"),
+          new HeadlineResult(Rows.HERD_P50, "Java API: from a load's end to a waiter's answer"),
+          new HeadlineResult(Rows.LOCK, "Lock: acquire and release, uncontended"),
+          new HeadlineResult(Rows.lockWait(SCALE), "Lock: longest wait among 16 threads"));
+
+  /** Returns this result of a run, unless its benchmark was left out. */
+  Optional<ResultLine> in(List<ResultLine> lines) {
+    return lines.stream().filter(row::matches).findFirst();
+  }
+
+  static boolean includes(ResultLine line) {
+    return ALL.stream().anyMatch(result -> result.row.matches(line));
+  }
+}
