@@ -29,23 +29,23 @@ final class CNumbers {
       Pattern.compile("([+-]?)0[xX]([0-9a-fA-F]*\\.?[0-9a-fA-F]*)([pP][+-]?\\d+)?");
   private static final Pattern DIRECTIVE =
       Pattern.compile("([-+ #0]*)(\\d{0,2})(?:\\.(\\d{0,2}))?([a-zA-Z])");
-  private static final int PRECISION_DEFAULT = 6;
-  private static final String SPACE = " \t\n\u000b\f\r";
+  private static final int DEFAULT_PRECISION = 6;
+  private static final String WHITESPACE = " \t\n\u000b\f\r";
 
   private CNumbers() {}
 
   /** Implements Lua 5.1's {@code tostring} for a number. */
   static String tostring(double number) {
-    return g(number, 14);
+    return formatG(number, 14);
   }
 
   /** Formats a number as Redis does for an argument of {@code redis.call}. */
-  static String argument(double number) {
-    return g(number, 17);
+  static String formatArgument(double number) {
+    return formatG(number, 17);
   }
 
-  private static String g(double number, int precision) {
-    return floating(number, 'g', precision, "");
+  private static String formatG(double number, int precision) {
+    return formatFloat(number, 'g', precision, "");
   }
 
   /** Implements Lua 5.1's {@code tonumber} without a base. Returns nil for an invalid number. */
@@ -94,10 +94,10 @@ final class CNumbers {
   private static String strip(String text) {
     int from = 0;
     int to = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);
-    while (from < to && SPACE.indexOf(text.charAt(from)) >= 0) {
+    while (from < to && WHITESPACE.indexOf(text.charAt(from)) >= 0) {
       from++;
     }
-    while (from < to && SPACE.indexOf(text.charAt(to - 1)) >= 0) {
+    while (from < to && WHITESPACE.indexOf(text.charAt(to - 1)) >= 0) {
       to--;
     }
     return text.substring(from, to);
@@ -124,14 +124,14 @@ final class CNumbers {
           throw new LuaError("invalid option to 'format'");
         }
         at = directive.end();
-        byte[] piece = directive(directive, args, ++argument);
+        byte[] piece = applyDirective(directive, args, ++argument);
         out.write(piece, 0, piece.length);
       }
     }
     return LuaString.valueUsing(out.toByteArray());
   }
 
-  private static byte[] directive(Matcher directive, Varargs args, int argument) {
+  private static byte[] applyDirective(Matcher directive, Varargs args, int argument) {
     String flags = directive.group(1);
     int width = directive.group(2).isEmpty() ? 0 : Integer.parseInt(directive.group(2));
     String dot = directive.group(3);
@@ -140,15 +140,17 @@ final class CNumbers {
     String text =
         switch (conversion) {
           case 'c' -> pad(String.valueOf((char) (args.checkint(argument) & 0xff)), width, flags);
-          case 'd', 'i' -> integer((long) args.checkdouble(argument), precision, width, flags);
+          case 'd', 'i' ->
+              formatInteger((long) args.checkdouble(argument), precision, width, flags);
           case 'u', 'o', 'x', 'X' ->
-              unsigned((long) args.checkdouble(argument), conversion, precision, width, flags);
+              formatUnsigned(
+                  (long) args.checkdouble(argument), conversion, precision, width, flags);
           case 'e', 'E', 'f', 'F', 'g', 'G' ->
               padNumber(
-                  floating(
+                  formatFloat(
                       args.checkdouble(argument),
                       conversion,
-                      precision < 0 ? PRECISION_DEFAULT : precision,
+                      precision < 0 ? DEFAULT_PRECISION : precision,
                       flags),
                   width,
                   flags,
@@ -187,15 +189,15 @@ final class CNumbers {
     return LuaString.valueOf(value.tojstring());
   }
 
-  private static String integer(long number, int precision, int width, String flags) {
+  private static String formatInteger(long number, int precision, int width, String flags) {
     String digits = Long.toString(number);
-    String sign = number < 0 ? "-" : plus(flags);
+    String sign = number < 0 ? "-" : positiveSign(flags);
     digits = number < 0 ? digits.substring(1) : digits;
     digits = "0".repeat(Math.max(0, precision - digits.length())) + digits;
     return padNumber(sign + digits, width, flags, precision < 0);
   }
 
-  private static String unsigned(
+  private static String formatUnsigned(
       long number, char conversion, int precision, int width, String flags) {
     String digits =
         switch (conversion) {
@@ -211,9 +213,9 @@ final class CNumbers {
     return padNumber(digits, width, flags, precision < 0);
   }
 
-  private static String floating(double number, char conversion, int precision, String flags) {
+  private static String formatFloat(double number, char conversion, int precision, String flags) {
     boolean upper = Character.isUpperCase(conversion);
-    String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : plus(flags);
+    String sign = Double.doubleToRawLongBits(number) < 0 ? "-" : positiveSign(flags);
     String body;
     if (Double.isNaN(number)) {
       // glibc prints the sign of a NaN, and 0/0 has its sign bit set on x86.
@@ -225,8 +227,8 @@ final class CNumbers {
       body =
           switch (Character.toLowerCase(conversion)) {
             case 'f' -> exact.setScale(precision, RoundingMode.HALF_EVEN).toPlainString();
-            case 'e' -> scientific(exact, precision);
-            default -> general(exact, precision == 0 ? 1 : precision, flags.contains("#"));
+            case 'e' -> formatScientific(exact, precision);
+            default -> formatGeneral(exact, precision == 0 ? 1 : precision, flags.contains("#"));
           };
     }
     if (flags.contains("#") && Double.isFinite(number) && body.indexOf('.') < 0) {
@@ -237,7 +239,7 @@ final class CNumbers {
     return upper ? text.toUpperCase(Locale.ROOT) : text;
   }
 
-  private static String scientific(BigDecimal exact, int precision) {
+  private static String formatScientific(BigDecimal exact, int precision) {
     if (exact.signum() == 0) {
       return (precision == 0 ? "0" : "0." + "0".repeat(precision)) + "e+00";
     }
@@ -252,14 +254,14 @@ final class CNumbers {
         + Math.abs(exponent);
   }
 
-  private static String general(BigDecimal exact, int precision, boolean keepZeros) {
+  private static String formatGeneral(BigDecimal exact, int precision, boolean keepZeros) {
     if (exact.signum() == 0) {
       return keepZeros && precision > 1 ? "0." + "0".repeat(precision - 1) : "0";
     }
     BigDecimal rounded = exact.round(new MathContext(precision, RoundingMode.HALF_EVEN));
     int exponent = rounded.precision() - 1 - rounded.scale();
     if (exponent < -4 || exponent >= precision) {
-      String text = scientific(exact, precision - 1);
+      String text = formatScientific(exact, precision - 1);
       int e = text.indexOf('e');
       return keepZeros ? text : trimZeros(text.substring(0, e)) + text.substring(e);
     }
@@ -278,7 +280,7 @@ final class CNumbers {
     return text.substring(0, text.charAt(end - 1) == '.' ? end - 1 : end);
   }
 
-  private static String plus(String flags) {
+  private static String positiveSign(String flags) {
     return flags.contains("+") ? "+" : flags.contains(" ") ? " " : "";
   }
 

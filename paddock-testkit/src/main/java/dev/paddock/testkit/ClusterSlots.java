@@ -13,7 +13,7 @@ final class ClusterSlots {
 
   private ClusterSlots() {}
 
-  static boolean same(byte[] one, byte[] other) {
+  static boolean sameSlot(byte[] one, byte[] other) {
     int open = indexOf(one, '{', 0);
     int close = open < 0 ? -1 : indexOf(one, '}', open + 1);
     // Fast path: keys that are equal up to the end of the hash tag need no checksum.

@@ -30,28 +30,28 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class CommandCounter implements AutoCloseable {
-  private static final Pattern LINE =
+  private static final Pattern MONITOR_LINE =
       Pattern.compile("[0-9.]+ \\[\\d+ (lua|[^\\]]+)\\] \"([^\"]*)\"(?: \"([^\"]*)\")?.*");
-  private static final long SYNC_SECONDS_MAX = 30;
+  private static final long SYNC_TIMEOUT_SECONDS = 30;
 
   private final RedisCommands monitor;
   private final RedisCommands marker;
-  private final Set<String> leftOut;
+  private final Set<String> ignoredClients;
   private final Thread reader;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
   // The following fields are guarded by the lock.
   private final Map<String, Long> counts = new TreeMap<>();
-  private long marks;
+  private long marksSent;
   private long marksSeen;
   private boolean closed;
   private @Nullable IOException failure;
 
-  private CommandCounter(RedisCommands monitor, RedisCommands marker, Set<String> leftOut) {
+  private CommandCounter(RedisCommands monitor, RedisCommands marker, Set<String> ignoredClients) {
     this.monitor = monitor;
     this.marker = marker;
-    this.leftOut = leftOut;
+    this.ignoredClients = ignoredClients;
     this.reader = new Thread(this::read, "paddock-command-counter");
     this.reader.setDaemon(true);
   }
@@ -63,13 +63,13 @@ public final class CommandCounter implements AutoCloseable {
    * @param clientAddresses other clients to exclude; see {@link RedisCommands#clientAddress()}
    */
   public static CommandCounter on(RedisServerProcess server, String... clientAddresses) {
-    Set<String> leftOut = new HashSet<>(Arrays.asList(clientAddresses));
-    leftOut.add(server.console().clientAddress());
+    Set<String> ignoredClients = new HashSet<>(Arrays.asList(clientAddresses));
+    ignoredClients.add(server.console().clientAddress());
     RedisCommands monitor = server.connect();
     RedisCommands marker = server.connect();
-    leftOut.add(marker.clientAddress());
+    ignoredClients.add(marker.clientAddress());
     monitor.text("MONITOR");
-    CommandCounter counter = new CommandCounter(monitor, marker, leftOut);
+    CommandCounter counter = new CommandCounter(monitor, marker, ignoredClients);
     counter.reader.start();
     return counter;
   }
@@ -110,14 +110,14 @@ public final class CommandCounter implements AutoCloseable {
     long mine;
     lock.lock();
     try {
-      mine = ++marks;
+      mine = ++marksSent;
     } finally {
       lock.unlock();
     }
     marker.text("ECHO", "mark-" + mine);
     lock.lock();
     try {
-      long left = TimeUnit.SECONDS.toNanos(SYNC_SECONDS_MAX);
+      long left = TimeUnit.SECONDS.toNanos(SYNC_TIMEOUT_SECONDS);
       while (marksSeen < mine) {
         if (failure != null) {
           throw new IllegalStateException("the MONITOR connection was lost", failure);
@@ -154,7 +154,7 @@ public final class CommandCounter implements AutoCloseable {
   }
 
   private void record(String line) {
-    Matcher matcher = LINE.matcher(line);
+    Matcher matcher = MONITOR_LINE.matcher(line);
     if (!matcher.matches()) {
       return;
     }
@@ -168,7 +168,7 @@ public final class CommandCounter implements AutoCloseable {
           marksSeen = Math.max(marksSeen, Long.parseLong(mark.substring(5)));
           changed.signalAll();
         }
-      } else if (!client.equals("lua") && !leftOut.contains(client)) {
+      } else if (!client.equals("lua") && !ignoredClients.contains(client)) {
         counts.merge(name, 1L, Long::sum);
       }
     } finally {

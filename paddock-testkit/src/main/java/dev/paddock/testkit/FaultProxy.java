@@ -46,7 +46,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class FaultProxy implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 * 1024;
-  private static final int CONNECT_MILLIS = 10_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
   private final ServerSocket listener;
   private final InetSocketAddress target;
@@ -95,7 +95,7 @@ public final class FaultProxy implements AutoCloseable {
     try {
       ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
       FaultProxy proxy = new FaultProxy(listener, targetPort);
-      daemon("accept", proxy::accept);
+      startDaemon("accept", proxy::accept);
       return proxy;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -147,16 +147,16 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Resets all open connections (RST). */
   public void reset() {
-    open().forEach(link -> link.end(true));
+    openLinks().forEach(link -> link.end(true));
   }
 
   /** Closes all open connections gracefully (FIN). Bytes still in the proxy are lost. */
   public void cut() {
-    open().forEach(link -> link.end(false));
+    openLinks().forEach(link -> link.end(false));
   }
 
   /** Returns a copy, so that a client that reconnects immediately is not disconnected again. */
-  private List<Link> open() {
+  private List<Link> openLinks() {
     return List.copyOf(links);
   }
 
@@ -174,20 +174,20 @@ public final class FaultProxy implements AutoCloseable {
    * followed by {@link #reset()}, it lets no traffic through on the old connections in between.
    */
   public void healByReset() {
-    retire(true);
+    replaceFaults(true);
   }
 
   /** Like {@link #healByReset()}, but closes the connections gracefully (FIN). */
   public void healByCut() {
-    retire(false);
+    replaceFaults(false);
   }
 
-  private void retire(boolean abruptly) {
+  private void replaceFaults(boolean abruptly) {
     Faults old = faults;
     faults = new Faults();
     refusing = false;
     old.retired = true;
-    links.stream().filter(link -> link.followed.retired).forEach(link -> link.end(abruptly));
+    links.stream().filter(link -> link.settings.retired).forEach(link -> link.end(abruptly));
   }
 
   /** Returns the number of open client connections. */
@@ -217,7 +217,7 @@ public final class FaultProxy implements AutoCloseable {
       if (refusing) {
         resetSocket(client);
       } else {
-        daemon("connect", () -> connect(client));
+        startDaemon("connect", () -> connect(client));
       }
     }
   }
@@ -225,7 +225,7 @@ public final class FaultProxy implements AutoCloseable {
   private void connect(Socket client) {
     Socket server = new Socket();
     try {
-      server.connect(target, CONNECT_MILLIS);
+      server.connect(target, CONNECT_TIMEOUT_MILLIS);
       server.setTcpNoDelay(true);
       client.setTcpNoDelay(true);
     } catch (IOException e) {
@@ -236,18 +236,18 @@ public final class FaultProxy implements AutoCloseable {
     Link link = new Link(client, server);
     links.add(link);
     // Check after adding the link, so that a concurrent close cannot miss it.
-    if (closed || link.followed.retired) {
+    if (closed || link.settings.retired) {
       link.end(false);
       return;
     }
-    link.pump("up", client, server, link.followed.up);
-    link.pump("down", server, client, link.followed.down);
+    link.pump("up", client, server, link.settings.up);
+    link.pump("down", server, client, link.settings.down);
   }
 
   private final class Link {
     private final Socket client;
     private final Socket server;
-    private final Faults followed = faults;
+    private final Faults settings = faults;
 
     Link(Socket client, Socket server) {
       this.client = client;
@@ -256,8 +256,8 @@ public final class FaultProxy implements AutoCloseable {
 
     void pump(String name, Socket from, Socket to, Direction direction) {
       BlockingQueue<Chunk> queue = new LinkedBlockingQueue<>();
-      daemon(name + "-read", () -> read(from, direction, queue));
-      daemon(name + "-write", () -> write(to, queue));
+      startDaemon(name + "-read", () -> read(from, direction, queue));
+      startDaemon(name + "-write", () -> write(to, queue));
     }
 
     private void read(Socket from, Direction direction, BlockingQueue<Chunk> queue) {
@@ -322,11 +322,11 @@ public final class FaultProxy implements AutoCloseable {
   }
 
   @FunctionalInterface
-  private interface Closing {
+  private interface CloseAction {
     void run() throws IOException;
   }
 
-  private static void closeQuietly(Closing closing) {
+  private static void closeQuietly(CloseAction closing) {
     try {
       closing.run();
     } catch (IOException e) {
@@ -335,7 +335,7 @@ public final class FaultProxy implements AutoCloseable {
     }
   }
 
-  private static void daemon(String name, Runnable body) {
+  private static void startDaemon(String name, Runnable body) {
     Thread thread = new Thread(requireNonNull(body, "body"), "paddock-proxy-" + name);
     thread.setDaemon(true);
     thread.start();

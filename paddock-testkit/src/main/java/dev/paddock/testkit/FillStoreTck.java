@@ -66,25 +66,25 @@ public abstract class FillStoreTck {
   private static final long LONG = 3_600_000;
 
   private static final long GRACE = 2 * LONG;
-  private static final long GRACE_MAX = 24 * LONG;
+  private static final long MAX_GRACE = 24 * LONG;
 
   /** A duration in milliseconds that a test can wait out. */
   private static final long SHORT = 40;
 
   private static final Duration MORE_THAN_SHORT = Duration.ofMillis(SHORT + 20);
   private static final long PAUSE_MILLIS = 2_000;
-  private static final String OWN_KEYS = "pdk:";
+  private static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final int MUTATIONS = 250;
 
   /** The byte offset of the deadline in a lease record. */
-  private static final int DEADLINE_AT = 61;
+  private static final int DEADLINE_OFFSET = 61;
 
   private static final long SEED = Long.getLong("paddock.tck.seed", 1);
 
   private final Set<Long> epochs = new HashSet<>();
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final StoreKey key = StoreKey.of("tck:cache:key");
-  private final List<FillStore> opened = new ArrayList<>();
+  private final List<FillStore> openStores = new ArrayList<>();
   private FillStoreHarness harness;
   private FillStore store;
 
@@ -101,7 +101,7 @@ public abstract class FillStoreTck {
 
   private FillStore open(Environment environment) {
     FillStore another = harness.open(environment);
-    opened.add(another);
+    openStores.add(another);
     return another;
   }
 
@@ -117,14 +117,14 @@ public abstract class FillStoreTck {
           .snapshot()
           .forEach(
               (name, state) -> {
-                if (name.toString().startsWith(OWN_KEYS)) {
+                if (name.toString().startsWith(PADDOCK_KEY_PREFIX)) {
                   assertThat(state.ttlMillis())
                       .as("TTL of %s: %s", name, state)
-                      .isBetween(0L, GRACE_MAX);
+                      .isBetween(0L, MAX_GRACE);
                 }
               });
     } finally {
-      opened.forEach(FillStore::close);
+      openStores.forEach(FillStore::close);
       harness.close();
     }
   }
@@ -152,17 +152,17 @@ public abstract class FillStoreTck {
               random.nextInt(Integer.MAX_VALUE),
               negative ? new byte[0] : bytes(random.nextInt(300)));
       assertThat(put(entry)).isEqualTo(PutOutcome.STORED);
-      assertSame(found(), entry);
+      assertSame(readEntry(), entry);
     }
   }
 
   @Test
   public final void read_emptyPayloadAndNegativeAndMissing_areThreeThings() {
     put(fresh(new byte[0]));
-    assertThat(found().negative()).isFalse();
-    assertThat(found().payload()).isEmpty();
+    assertThat(readEntry().negative()).isFalse();
+    assertThat(readEntry().payload()).isEmpty();
     put(new StoredEntry(true, false, farFuture(), 1, 1, 0, 0, 1, new byte[0]));
-    assertThat(found().negative()).isTrue();
+    assertThat(readEntry().negative()).isTrue();
     await(store.invalidate(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
   }
@@ -175,7 +175,7 @@ public abstract class FillStoreTck {
     }
     AcquireReply lease = grant("a");
     assertThat(fill("a", entry(lease, payload))).isEqualTo(FillOutcome.STORED);
-    assertThat(found().payload()).isEqualTo(payload);
+    assertThat(readEntry().payload()).isEqualTo(payload);
     assertThat(requireNonNull(acquire(ask("b")).entry()).payload()).isEqualTo(payload);
   }
 
@@ -263,7 +263,7 @@ public abstract class FillStoreTck {
       AcquireReply reply = acquire(ask("a").epoch(epoch));
       assertNewEpoch(reply);
       assertThat(fill("a", entry(reply, bytes(4)))).isEqualTo(FillOutcome.STORED);
-      assertThat(found().epoch()).isEqualTo(reply.epoch());
+      assertThat(readEntry().epoch()).isEqualTo(reply.epoch());
       await(store.invalidate(key, 0));
     }
   }
@@ -273,7 +273,7 @@ public abstract class FillStoreTck {
     put(fresh());
     AcquireReply reply = acquire(ask("a"));
     assertThat(reply.status()).isEqualTo(Status.HIT);
-    assertSame(requireNonNull(reply.entry()), found());
+    assertSame(requireNonNull(reply.entry()), readEntry());
     assertThat(leaseKey()).isNull();
   }
 
@@ -284,7 +284,7 @@ public abstract class FillStoreTck {
     assertThat(reply.status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(reply.granted()).isTrue();
     assertThat(reply.seq()).isEqualTo(1);
-    assertSame(requireNonNull(reply.entry()), found());
+    assertSame(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
@@ -325,7 +325,7 @@ public abstract class FillStoreTck {
     AcquireReply reply = acquire(ask("b"));
     assertThat(reply.status()).isEqualTo(Status.STALE);
     assertThat(reply.leftMillis()).isBetween(1L, LONG);
-    assertSame(requireNonNull(reply.entry()), found());
+    assertSame(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
@@ -346,7 +346,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_valueSeenThatIsToBeReplaced_isGrantedOnceAndFreshForTheOthers() {
     put(fresh());
-    StoredEntry seen = found();
+    StoredEntry seen = readEntry();
     AcquireReply first = acquire(ask("a").mode(Mode.REPLACE_STALE, seen));
     assertThat(first.status()).isEqualTo(Status.STALE_GRANTED);
     assertSame(requireNonNull(first.entry()), seen);
@@ -360,7 +360,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_valueSeenThatWasReplacedMeanwhile_isAHit() {
     put(fresh());
-    StoredEntry seen = found();
+    StoredEntry seen = readEntry();
     put(new StoredEntry(false, false, farFuture() + 1, 2, 2, StoredEntry.NO_EPOCH, 0, 1, bytes(5)));
     assertThat(acquire(ask("a").mode(Mode.REPLACE_STALE, seen)).status()).isEqualTo(Status.HIT);
     assertThat(acquire(ask("a").mode(Mode.REPLACE_BROKEN, seen)).status()).isEqualTo(Status.HIT);
@@ -369,7 +369,7 @@ public abstract class FillStoreTck {
   @Test
   public final void acquire_valueSeenThatIsBroken_countsAsMissing() {
     put(fresh());
-    StoredEntry seen = found();
+    StoredEntry seen = readEntry();
     AcquireReply first = acquire(ask("a").mode(Mode.REPLACE_BROKEN, seen));
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertThat(first.entry()).isNull();
@@ -415,7 +415,7 @@ public abstract class FillStoreTck {
   /** Simulates a client library that resends its pending commands after reconnecting. */
   @Test
   public final void acquire_replayedAfterAnInvalidate_bringsNoEndedEpochBack() {
-    Ask asked = ask("a");
+    AcquireBuilder asked = ask("a");
     AcquireReply lease = acquire(asked);
     StoredEntry entry = entry(lease, bytes(9));
     await(store.invalidate(key, 0));
@@ -428,14 +428,14 @@ public abstract class FillStoreTck {
 
   @Test
   public final void acquire_replayedAfterAPut_bringsNoEndedEpochBack() {
-    Ask asked = ask("a").mode(Mode.FORCED, null);
+    AcquireBuilder asked = ask("a").mode(Mode.FORCED, null);
     AcquireReply lease = acquire(asked);
     StoredEntry entry = entry(lease, bytes(9));
     StoredEntry newer = fresh();
     put(newer);
     assertThat(acquire(asked).status()).isEqualTo(Status.STALE_GRANTED);
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.INVALIDATED);
-    assertSame(found(), newer);
+    assertSame(readEntry(), newer);
   }
 
   @Test
@@ -501,7 +501,7 @@ public abstract class FillStoreTck {
     long now = store.nowMillis(key);
     harness
         .console()
-        .command("SETRANGE", requireLeaseKey(), DEADLINE_AT, digits(now + 3 * LONG, 16));
+        .command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(now + 3 * LONG, 16));
     AcquireReply second = acquire(ask("b"));
     assertThat(second.status()).isEqualTo(Status.GRANTED);
     assertThat(second.epoch()).isEqualTo(first.epoch());
@@ -546,7 +546,7 @@ public abstract class FillStoreTck {
     grant("a");
     assertThat(acquire(ask("b").degraded()).status()).isEqualTo(Status.DEGRADED);
     long past = store.nowMillis(key) - LONG;
-    harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_AT, digits(past, 16));
+    harness.console().command("SETRANGE", requireLeaseKey(), DEADLINE_OFFSET, digits(past, 16));
     AcquireReply next = grant("c");
     AcquireReply degraded = acquire(ask("d").degraded());
     assertThat(degraded.status()).isEqualTo(Status.DEGRADED);
@@ -570,10 +570,10 @@ public abstract class FillStoreTck {
     AcquireReply holder = grant("a");
     AcquireReply degraded = acquire(ask("b").degraded());
     assertThat(fill("b", entry(degraded, bytes(6)))).isEqualTo(FillOutcome.STORED_LATE);
-    assertThat(found().payload()).hasSize(6);
+    assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseOwner()).isEqualTo(owner("a"));
     assertThat(fill("a", entry(holder, bytes(7)))).isEqualTo(FillOutcome.SUPERSEDED);
-    assertThat(found().payload()).hasSize(6);
+    assertThat(readEntry().payload()).hasSize(6);
     assertThat(leaseKey()).isNull();
   }
 
@@ -584,7 +584,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = grant("a");
     StoredEntry entry = entry(lease, bytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     assertThat(ttl(key)).isBetween(1L, LONG);
     assertThat(leaseKey()).isNull();
   }
@@ -595,7 +595,7 @@ public abstract class FillStoreTck {
     StoredEntry entry = entry(lease, bytes(9));
     fill("a", entry);
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     assertThat(leaseKey()).isNull();
   }
 
@@ -616,11 +616,11 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(ask("b").mode(Mode.FORCED, null).epoch(5));
     StoredEntry second = entry(lease, bytes(8));
     assertThat(fill("a", first)).isEqualTo(FillOutcome.STORED);
-    assertSame(found(), first);
+    assertSame(readEntry(), first);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
     assertThat(fill("b", second)).isEqualTo(FillOutcome.STORED);
     assertThat(fill("a", first)).isEqualTo(FillOutcome.INVALIDATED);
-    assertSame(found(), second);
+    assertSame(readEntry(), second);
   }
 
   @Test
@@ -629,7 +629,7 @@ public abstract class FillStoreTck {
     harness.passTime(MORE_THAN_SHORT);
     StoredEntry entry = entry(lease, bytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     assertThat(leaseKey()).isNull();
   }
 
@@ -639,11 +639,11 @@ public abstract class FillStoreTck {
     harness.passTime(MORE_THAN_SHORT);
     AcquireReply second = grant("b");
     assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
-    assertThat(found().payload()).hasSize(9);
+    assertThat(readEntry().payload()).hasSize(9);
     assertThat(leaseOwner()).isEqualTo(owner("b"));
     StoredEntry newer = entry(second, bytes(8));
     assertThat(fill("b", newer)).isEqualTo(FillOutcome.STORED);
-    assertSame(found(), newer);
+    assertSame(readEntry(), newer);
   }
 
   @Test
@@ -662,7 +662,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = grant("a");
     assertThat(await(store.releaseEarly(key, owner("a"), GRACE))).isTrue();
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED_LATE);
-    assertThat(found().payload()).hasSize(9);
+    assertThat(readEntry().payload()).hasSize(9);
   }
 
   @Test
@@ -673,7 +673,7 @@ public abstract class FillStoreTck {
     StoredEntry newer = entry(second, bytes(8));
     fill("b", newer);
     assertThat(fill("a", entry(first, bytes(9)))).isEqualTo(FillOutcome.SUPERSEDED);
-    assertSame(found(), newer);
+    assertSame(readEntry(), newer);
   }
 
   @Test
@@ -703,7 +703,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
     await(store.expire(key, 0));
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
-    assertThat(found().payload()).hasSize(3);
+    assertThat(readEntry().payload()).hasSize(3);
   }
 
   @Test
@@ -727,7 +727,7 @@ public abstract class FillStoreTck {
   public final void put_value_isStoredWithItsTtl() {
     StoredEntry entry = fresh();
     assertThat(put(entry)).isEqualTo(PutOutcome.STORED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     assertThat(ttl(key)).isBetween(1L, LONG);
     assertThat(leaseKey()).isNull();
   }
@@ -739,7 +739,7 @@ public abstract class FillStoreTck {
     put(entry);
     assertThat(leaseKey()).isNull();
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.INVALIDATED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
   }
 
   @Test
@@ -747,7 +747,7 @@ public abstract class FillStoreTck {
     await(store.invalidate(key, LONG));
     StoredEntry entry = fresh();
     put(entry);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     AcquireReply reply = acquire(ask("a").mode(Mode.FORCED, null));
     assertThat(reply.status()).isEqualTo(Status.HOLDOFF);
     assertThat(reply.leftMillis()).isBetween(LONG / 2, LONG);
@@ -759,7 +759,7 @@ public abstract class FillStoreTck {
     put(entry);
     harness.console().command("CLIENT", "PAUSE", PAUSE_MILLIS);
     assertThat(await(store.put(key, fresh(bytes(30)), LONG, 20))).isEqualTo(PutOutcome.TOO_LATE);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
   }
 
   // INVALIDATE and EXPIRE
@@ -821,7 +821,7 @@ public abstract class FillStoreTck {
     put(before);
     long ttl = ttl(key);
     await(store.expire(key, 0));
-    StoredEntry after = found();
+    StoredEntry after = readEntry();
     assertThat(after.payload()).isEqualTo(before.payload());
     assertThat(after.compressed()).isTrue();
     assertThat(after.loadStartMillis()).isEqualTo(123);
@@ -840,17 +840,17 @@ public abstract class FillStoreTck {
     StoredEntry entry = entry(lease, bytes(9));
     fill("a", entry);
     await(store.expire(key, 0));
-    assertThat(found().epoch()).isEqualTo(StoredEntry.NO_EPOCH);
-    assertThat(found().seq()).isZero();
+    assertThat(readEntry().epoch()).isEqualTo(StoredEntry.NO_EPOCH);
+    assertThat(readEntry().seq()).isZero();
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.INVALIDATED);
-    assertThat(found().softExpiryMillis()).isLessThan(farFuture());
+    assertThat(readEntry().softExpiryMillis()).isLessThan(farFuture());
   }
 
   @Test
   public final void expire_staleValue_isNotMadeFresher() {
     put(stale());
     await(store.expire(key, 0));
-    assertThat(found().softExpiryMillis()).isEqualTo(stale().softExpiryMillis());
+    assertThat(readEntry().softExpiryMillis()).isEqualTo(stale().softExpiryMillis());
   }
 
   @Test
@@ -1037,7 +1037,7 @@ public abstract class FillStoreTck {
     AcquireReply reply = acquire(ask("b"));
     assertThat(reply.status()).isEqualTo(Status.COOLDOWN);
     assertThat(reply.leftMillis()).isBetween(1L, LONG);
-    assertSame(requireNonNull(reply.entry()), found());
+    assertSame(requireNonNull(reply.entry()), readEntry());
   }
 
   @Test
@@ -1078,7 +1078,7 @@ public abstract class FillStoreTck {
     AcquireReply reply = acquire(ask("a"));
     assertThat(reply.status()).isEqualTo(Status.NO_LEASE);
     assertThat(reply.granted()).isFalse();
-    assertSame(requireNonNull(reply.entry()), found());
+    assertSame(requireNonNull(reply.entry()), readEntry());
     assertThat(leaseKey()).isNull();
     outOfMemory(false);
     assertThat(acquire(ask("a")).status()).isEqualTo(Status.STALE_GRANTED);
@@ -1104,7 +1104,7 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
     outOfMemory(true);
     assertThat(await(store.put(key, fresh(bytes(30)), LONG, LONG))).isEqualTo(PutOutcome.REFUSED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     outOfMemory(false);
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED);
   }
@@ -1137,24 +1137,24 @@ public abstract class FillStoreTck {
     AcquireReply lease = acquire(ask("a").mode(Mode.FORCED, null));
     harness.console().command("REPLICAOF", "127.0.0.1", "1");
     try {
-      assertSame(found(), entry);
+      assertSame(readEntry(), entry);
       assertThat(acquire(ask("b")).status()).isEqualTo(Status.HIT);
-      assertNotHappened(
+      assertRejected(
           () -> store.fill(new FillRequest(key, owner("a"), entry(lease, bytes(9)), LONG)));
-      assertNotHappened(() -> store.put(key, fresh(), LONG, LONG));
-      assertNotHappened(() -> store.invalidate(key, 0));
-      assertNotHappened(() -> store.expire(key, 0));
-      assertNotHappened(() -> store.extend(key, owner("a"), lease.epoch(), LONG, GRACE));
-      assertNotHappened(() -> store.release(key, owner("a"), 0, GRACE));
-      assertNotHappened(() -> store.acquire(ask("c").on(StoreKey.of("tck:none")).build()));
-      assertSame(found(), entry);
+      assertRejected(() -> store.put(key, fresh(), LONG, LONG));
+      assertRejected(() -> store.invalidate(key, 0));
+      assertRejected(() -> store.expire(key, 0));
+      assertRejected(() -> store.extend(key, owner("a"), lease.epoch(), LONG, GRACE));
+      assertRejected(() -> store.release(key, owner("a"), 0, GRACE));
+      assertRejected(() -> store.acquire(ask("c").on(StoreKey.of("tck:none")).build()));
+      assertSame(readEntry(), entry);
     } finally {
       harness.console().command("REPLICAOF", "NO", "ONE");
     }
     assertThat(fill("a", entry(lease, bytes(9)))).isEqualTo(FillOutcome.STORED);
   }
 
-  private void assertNotHappened(Supplier<CompletionStage<?>> operation) {
+  private void assertRejected(Supplier<CompletionStage<?>> operation) {
     assertThatThrownBy(() -> await(operation.get()))
         .isInstanceOf(CompletionException.class)
         .cause()
@@ -1213,7 +1213,7 @@ public abstract class FillStoreTck {
     assertThat(acquire(ask("b")).unreadable()).isTrue();
     StoredEntry entry = entry(lease, bytes(9));
     assertThat(fill("a", entry)).isEqualTo(FillOutcome.STORED);
-    assertSame(found(), entry);
+    assertSame(readEntry(), entry);
     await(store.invalidate(key, 0));
   }
 
@@ -1276,7 +1276,7 @@ public abstract class FillStoreTck {
   public final void headerMutations_anyBytes_areJudgedAlikeByScriptsAndReader() {
     byte[] valid = storedBytes(fresh());
     for (int i = 0; i < MUTATIONS; i++) {
-      assertJudgedAlike(mutate(valid));
+      assertParsedAlike(mutate(valid));
     }
   }
 
@@ -1287,12 +1287,12 @@ public abstract class FillStoreTck {
       for (byte each : "09aFgNC-T .".getBytes(UTF_8)) {
         byte[] mutated = valid.clone();
         mutated[at] = each;
-        assertJudgedAlike(mutated);
+        assertParsedAlike(mutated);
       }
     }
   }
 
-  private void assertJudgedAlike(byte[] bytes) {
+  private void assertParsedAlike(byte[] bytes) {
     String described = "seed " + SEED + ", bytes " + new String(bytes, ISO_8859_1);
     harness.console().command("SET", key.bytes(), bytes, "PX", LONG);
 
@@ -1434,7 +1434,7 @@ public abstract class FillStoreTck {
   @Test
   public final void hints_ofAFill_carryTheEntryIfItIsShort() {
     FillStore other = open(harness.environment());
-    List<StoredEntry> told = new CopyOnWriteArrayList<>();
+    List<StoredEntry> received = new CopyOnWriteArrayList<>();
     AtomicInteger empty = new AtomicInteger();
     HintSubscription subscription =
         other.subscribe(
@@ -1443,21 +1443,21 @@ public abstract class FillStoreTck {
               if (entry == null) {
                 empty.incrementAndGet();
               } else {
-                told.add(entry);
+                received.add(entry);
               }
             });
     assertThat(await(subscription.ready())).isTrue();
     StoredEntry shortOne = entry(grant("a"), bytes(9));
     acquire(ask("waiter"));
     fill("a", shortOne);
-    harness.awaitUntil("the entry", () -> !told.isEmpty());
-    assertSame(told.get(0), shortOne);
+    harness.awaitUntil("the entry", () -> !received.isEmpty());
+    assertSame(received.get(0), shortOne);
     await(store.invalidate(key, 0));
     StoredEntry longOne = entry(grant("a"), bytes(4097));
     acquire(ask("waiter"));
     fill("a", longOne);
     harness.awaitUntil("the hint without it", () -> empty.get() > 0);
-    assertThat(told).hasSize(1);
+    assertThat(received).hasSize(1);
     subscription.close();
   }
 
@@ -1486,7 +1486,7 @@ public abstract class FillStoreTck {
     await(store.expire(key, 0));
     await(store.invalidate(key, 0));
     // Notifications arrive in order, so any earlier one would arrive before this one.
-    hintFor(sentinel);
+    triggerNotification(sentinel);
     harness.awaitUntil("the sentinel", () -> sentinels.get() > 0);
     assertThat(hints).hasValue(0);
   }
@@ -1501,7 +1501,7 @@ public abstract class FillStoreTck {
     assertThat(await(other.ready())).isTrue();
     subscription.close();
     subscription.close();
-    hintFor(key);
+    triggerNotification(key);
     harness.awaitUntil("the hint", () -> kept.get() > 0);
     assertThat(closed).hasValue(0);
     other.close();
@@ -1529,7 +1529,7 @@ public abstract class FillStoreTck {
   // Invalidation timestamps (barriers) and change notifications
 
   private static final byte[] SPACE = "tck:cache:".getBytes(UTF_8);
-  private static final StoreKey SPACED = StoreKey.of(SPACE, "key".getBytes(UTF_8));
+  private static final StoreKey KEY_IN_SPACE = StoreKey.of(SPACE, "key".getBytes(UTF_8));
   private static final StoreKey BARRIER = StoreKey.of("pdk:tag:tck:cache:red");
 
   private long raise(long ahead) {
@@ -1642,37 +1642,37 @@ public abstract class FillStoreTck {
   @Test
   public final void watch_changesOfASpace_areToldToOthersAndNoFills() {
     FillStore other = open(harness.environment());
-    List<String> told = new CopyOnWriteArrayList<>();
+    List<String> received = new CopyOnWriteArrayList<>();
     HintSubscription watch =
         other.watch(
             SPACE,
             new ChangeListener() {
               @Override
               public void changed(StoreKey changed) {
-                told.add("changed " + changed);
+                received.add("changed " + changed);
               }
 
               @Override
               public void raised(String label, long barrierMillis) {
-                told.add(label + " " + barrierMillis);
+                received.add(label + " " + barrierMillis);
               }
 
               @Override
               public void missed() {
-                told.add("missed");
+                received.add("missed");
               }
             });
     assertThat(await(watch.ready())).isTrue();
-    AcquireReply lease = await(store.acquire(ask("a").on(SPACED).build()));
-    await(store.fill(new FillRequest(SPACED, owner("a"), entry(lease, bytes(9)), LONG)));
-    await(store.put(SPACED, fresh(), LONG, LONG));
-    await(store.expire(SPACED, 0));
-    await(store.invalidate(SPACED, 0));
+    AcquireReply lease = await(store.acquire(ask("a").on(KEY_IN_SPACE).build()));
+    await(store.fill(new FillRequest(KEY_IN_SPACE, owner("a"), entry(lease, bytes(9)), LONG)));
+    await(store.put(KEY_IN_SPACE, fresh(), LONG, LONG));
+    await(store.expire(KEY_IN_SPACE, 0));
+    await(store.invalidate(KEY_IN_SPACE, 0));
     // This key has no key space, so the watcher must not hear about it.
     await(store.invalidate(key, 0));
     long raised = raise(0);
-    harness.awaitUntil("the last message", () -> told.contains("tred " + raised));
-    assertThat(told)
+    harness.awaitUntil("the last message", () -> received.contains("tred " + raised));
+    assertThat(received)
         .containsExactly(
             "changed tck:cache:key",
             "changed tck:cache:key",
@@ -1682,7 +1682,7 @@ public abstract class FillStoreTck {
   }
 
   /** Triggers a notification for a key, by adding a waiter and then invalidating the key. */
-  private void hintFor(StoreKey of) {
+  private void triggerNotification(StoreKey of) {
     await(store.acquire(ask("hint-holder").on(of).build()));
     await(store.acquire(ask("hint-waiter").on(of).build()));
     await(store.invalidate(of, 0));
@@ -1703,7 +1703,7 @@ public abstract class FillStoreTck {
     assertThat(put(fresh())).isEqualTo(PutOutcome.STORED);
     flush.run();
     await(store.expire(key, 0));
-    assertThat(found().softExpiryMillis()).isLessThan(farFuture());
+    assertThat(readEntry().softExpiryMillis()).isLessThan(farFuture());
     flush.run();
     await(store.invalidate(key, 0));
     assertThat(read()).isEqualTo(ReadReply.MISSING);
@@ -1750,13 +1750,13 @@ public abstract class FillStoreTck {
 
   // Helpers
 
-  private Ask ask(String who) {
-    return new Ask(who);
+  private AcquireBuilder ask(String ownerName) {
+    return new AcquireBuilder(ownerName);
   }
 
   /** Builds an acquire request. By default, nothing in it expires during a test. */
-  private final class Ask {
-    private final String who;
+  private final class AcquireBuilder {
+    private final String ownerName;
     private StoreKey on = key;
     private long leaseMillis = LONG;
     private long graceMillis = GRACE;
@@ -1766,86 +1766,94 @@ public abstract class FillStoreTck {
     private boolean degraded;
     private long validForMillis = LONG;
 
-    Ask(String who) {
-      this.who = who;
+    AcquireBuilder(String ownerName) {
+      this.ownerName = ownerName;
       do {
         epoch = random.nextLong();
       } while ((int) epoch == 0);
     }
 
-    Ask on(StoreKey other) {
+    AcquireBuilder on(StoreKey other) {
       on = other;
       return this;
     }
 
-    Ask lease(long lease, long grace) {
+    AcquireBuilder lease(long lease, long grace) {
       leaseMillis = lease;
       graceMillis = grace;
       return this;
     }
 
-    Ask epoch(long value) {
+    AcquireBuilder epoch(long value) {
       epoch = value;
       return this;
     }
 
-    Ask mode(Mode value, @Nullable StoredEntry toReplace) {
+    AcquireBuilder mode(Mode value, @Nullable StoredEntry toReplace) {
       mode = value;
       seen = toReplace;
       return this;
     }
 
-    Ask degraded() {
+    AcquireBuilder degraded() {
       degraded = true;
       return this;
     }
 
-    Ask validFor(long millis) {
+    AcquireBuilder validFor(long millis) {
       validForMillis = millis;
       return this;
     }
 
     AcquireRequest build() {
       return new AcquireRequest(
-          on, owner(who), leaseMillis, graceMillis, epoch, mode, degraded, seen, validForMillis);
+          on,
+          owner(ownerName),
+          leaseMillis,
+          graceMillis,
+          epoch,
+          mode,
+          degraded,
+          seen,
+          validForMillis);
     }
   }
 
-  private AcquireReply acquire(Ask ask) {
+  private AcquireReply acquire(AcquireBuilder ask) {
     return await(store.acquire(ask.build()));
   }
 
-  private AcquireReply grant(String who) {
-    return grant(who, LONG, GRACE);
+  private AcquireReply grant(String ownerName) {
+    return grant(ownerName, LONG, GRACE);
   }
 
-  private AcquireReply grant(String who, long leaseMillis, long graceMillis) {
-    AcquireReply reply = acquire(ask(who).lease(leaseMillis, graceMillis));
+  private AcquireReply grant(String ownerName, long leaseMillis, long graceMillis) {
+    AcquireReply reply = acquire(ask(ownerName).lease(leaseMillis, graceMillis));
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
   }
 
-  private FillOutcome fill(String who, StoredEntry entry) {
-    return await(store.fill(new FillRequest(key, owner(who), entry, LONG)));
+  private FillOutcome fill(String ownerName, StoredEntry entry) {
+    return await(store.fill(new FillRequest(key, owner(ownerName), entry, LONG)));
   }
 
   private PutOutcome put(StoredEntry entry) {
     return await(store.put(key, entry, LONG, LONG));
   }
 
-  private boolean release(String who, long coolDownMillis) {
-    return await(store.release(key, owner(who), coolDownMillis, GRACE));
+  private boolean release(String ownerName, long coolDownMillis) {
+    return await(store.release(key, owner(ownerName), coolDownMillis, GRACE));
   }
 
-  private ExtendOutcome extend(String who, AcquireReply lease, long leaseMillis, long grace) {
-    return await(store.extend(key, owner(who), lease.epoch(), leaseMillis, grace));
+  private ExtendOutcome extend(String ownerName, AcquireReply lease, long leaseMillis, long grace) {
+    return await(store.extend(key, owner(ownerName), lease.epoch(), leaseMillis, grace));
   }
 
   private ReadReply read() {
     return await(store.read(key));
   }
 
-  private StoredEntry found() {
+  private StoredEntry readEntry() {
     ReadReply reply = read();
     assertThat(reply).isInstanceOf(ReadReply.Found.class);
     return ((ReadReply.Found) reply).entry();
@@ -1856,8 +1864,8 @@ public abstract class FillStoreTck {
   }
 
   /** Derives an owner ID of 32 hexadecimal digits from a name. */
-  private static String owner(String who) {
-    return Sha1.hex(who.getBytes(UTF_8)).substring(0, 32);
+  private static String owner(String ownerName) {
+    return Sha1.hex(ownerName.getBytes(UTF_8)).substring(0, 32);
   }
 
   private StoredEntry fresh() {

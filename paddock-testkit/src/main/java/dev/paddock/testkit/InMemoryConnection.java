@@ -13,7 +13,7 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.InMemoryRedis.Command;
-import dev.paddock.testkit.InMemoryRedis.Executed;
+import dev.paddock.testkit.InMemoryRedis.ExecutionResult;
 import dev.paddock.testkit.RequestFate.Answer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -112,17 +112,18 @@ final class InMemoryConnection implements RedisTransport {
       deliver(() -> subscription.ready.complete(false));
       return subscription;
     }
-    arrive(
+    deliverToServer(
         fate,
         () -> {
           server.count("SUBSCRIBE");
           boolean accepted = channels.add(subscription);
           if (fate.answer() == Answer.REPLY) {
-            after(fate.replyDelay(), () -> subscription.ready.complete(accepted));
+            runAfter(fate.replyDelay(), () -> subscription.ready.complete(accepted));
           }
         });
     if (fate.answer() == Answer.FAILURE || fate.answer() == Answer.UNKNOWN) {
-      after(fate.requestDelay().plus(fate.replyDelay()), () -> subscription.ready.complete(false));
+      runAfter(
+          fate.requestDelay().plus(fate.replyDelay()), () -> subscription.ready.complete(false));
     }
     return subscription;
   }
@@ -158,13 +159,13 @@ final class InMemoryConnection implements RedisTransport {
     RequestFate fate = server.intercept(request);
     pending.put(request.number(), future);
     AtomicBoolean replied = new AtomicBoolean(fate.answer() != Answer.REPLY);
-    arrive(
+    deliverToServer(
         fate,
         () -> {
-          Executed executed = server.serve(request, command, ownKeys, ownArgs);
+          ExecutionResult executed = server.serve(request, command, ownKeys, ownArgs);
           // If a request arrives twice, only the first reply is delivered.
           if (replied.compareAndSet(false, true)) {
-            after(
+            runAfter(
                 fate.replyDelay(),
                 () -> {
                   pending.remove(request.number());
@@ -174,7 +175,7 @@ final class InMemoryConnection implements RedisTransport {
         });
     if (fate.answer() == Answer.FAILURE || fate.answer() == Answer.UNKNOWN) {
       boolean unknown = fate.answer() == Answer.UNKNOWN;
-      after(
+      runAfter(
           fate.requestDelay().plus(fate.replyDelay()),
           () -> {
             pending.remove(request.number());
@@ -187,7 +188,7 @@ final class InMemoryConnection implements RedisTransport {
   }
 
   private <T extends @Nullable Object> void complete(
-      CompletableFuture<T> future, Executed executed, Function<@Nullable Object, T> decode) {
+      CompletableFuture<T> future, ExecutionResult executed, Function<@Nullable Object, T> decode) {
     if (executed.error() != null) {
       future.completeExceptionally(executed.error());
       return;
@@ -213,31 +214,31 @@ final class InMemoryConnection implements RedisTransport {
   }
 
   /** Delivers a request to the server zero, one or two times, as its fate specifies. */
-  private void arrive(RequestFate fate, Runnable onServer) {
+  private void deliverToServer(RequestFate fate, Runnable onServer) {
     if (!fate.executed()) {
       return;
     }
     if (fate.requestDelay().isZero()) {
-      enter(onServer);
+      runWhenUnpaused(onServer);
     } else {
-      schedule(() -> enter(onServer), fate.requestDelay());
+      schedule(() -> runWhenUnpaused(onServer), fate.requestDelay());
     }
     if (fate.repeatedAfter() != null) {
-      schedule(() -> enter(onServer), fate.requestDelay().plus(fate.repeatedAfter()));
+      schedule(() -> runWhenUnpaused(onServer), fate.requestDelay().plus(fate.repeatedAfter()));
     }
   }
 
   /** Runs a request now, or when the current {@code CLIENT PAUSE} ends. */
-  private void enter(Runnable onServer) {
+  private void runWhenUnpaused(Runnable onServer) {
     long left = server.pauseLeftMillis();
     if (left > 0) {
-      schedule(() -> enter(onServer), Duration.ofMillis(left));
+      schedule(() -> runWhenUnpaused(onServer), Duration.ofMillis(left));
     } else {
       onServer.run();
     }
   }
 
-  private void after(Duration delay, Runnable task) {
+  private void runAfter(Duration delay, Runnable task) {
     if (delay.isZero()) {
       deliver(task);
     } else {
@@ -328,7 +329,7 @@ final class InMemoryConnection implements RedisTransport {
       RequestFate fate =
           server.intercept(
               server.request(client, "MESSAGE", null, new byte[][] {channel}, new byte[0][]));
-      arrive(
+      deliverToServer(
           fate,
           () ->
               deliver(

@@ -48,17 +48,17 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class InMemoryPaddock implements AutoCloseable {
-  private static final Duration REAL_MAX = Duration.ofSeconds(30);
-  private static final Duration VIRTUAL_MAX = Duration.ofMinutes(10);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofMinutes(10);
 
   /** The command timeout in real time. It is long because a build machine may stall. */
-  private static final Duration REAL_COMMAND_MAX = Duration.ofSeconds(30);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(30);
 
   private final @Nullable VirtualEnvironment environment;
   private final Environment serverEnvironment;
   private final InMemoryRedis redis;
   private final AtomicInteger processes = new AtomicInteger();
-  private final List<Paddock> opened = new CopyOnWriteArrayList<>();
+  private final List<Paddock> instances = new CopyOnWriteArrayList<>();
   private final Paddock paddock;
 
   private InMemoryPaddock(Environment serverEnvironment) {
@@ -125,9 +125,9 @@ public final class InMemoryPaddock implements AutoCloseable {
         Paddock.newBuilder().store(storeOn(redis, client)).closeOnShutdown(false);
     Paddock another =
         environment == null
-            ? builder.commandTimeout(REAL_COMMAND_MAX).build()
+            ? builder.commandTimeout(COMMAND_TIMEOUT).build()
             : builder.environment(environment).build();
-    opened.add(another);
+    instances.add(another);
     return another;
   }
 
@@ -175,7 +175,7 @@ public final class InMemoryPaddock implements AutoCloseable {
             "paddock-caller");
     caller.setDaemon(true);
     caller.start();
-    environment.pumpUntil(result::isDone, REAL_MAX);
+    environment.pumpUntil(result::isDone, CALL_TIMEOUT);
     try {
       return result.get();
     } catch (ExecutionException e) {
@@ -192,12 +192,12 @@ public final class InMemoryPaddock implements AutoCloseable {
   /** Closes every {@code Paddock} that this object created. Calling it again has no effect. */
   @Override
   public void close() {
-    for (Paddock each : opened) {
+    for (Paddock each : instances) {
       if (environment == null) {
         each.close();
       } else {
         try {
-          environment.await(each.closeAsync(), VIRTUAL_MAX);
+          environment.await(each.closeAsync(), CLOSE_TIMEOUT);
         } catch (CompletionException e) {
           throw new IllegalStateException("closing failed", e.getCause());
         }

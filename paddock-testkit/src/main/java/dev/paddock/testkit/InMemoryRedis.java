@@ -72,10 +72,10 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class InMemoryRedis implements RedisTransport, RedisConsole {
-  private static final AtomicLong RUNS = new AtomicLong();
+  private static final AtomicLong RUN_COUNTER = new AtomicLong();
 
   private final Environment environment;
-  private final InMemoryConnection own;
+  private final InMemoryConnection firstConnection;
   private final ReentrantLock lock = new ReentrantLock();
   private final InMemoryChannels channels = new InMemoryChannels(lock);
 
@@ -106,15 +106,15 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    */
   public InMemoryRedis(Environment environment) {
     this.environment = requireNonNull(environment, "environment");
-    this.own = new InMemoryConnection(this, channels, "1", environment);
-    connections.add(own);
+    this.firstConnection = new InMemoryConnection(this, channels, "1", environment);
+    connections.add(firstConnection);
     this.runId = newRunId();
     this.startedAtMillis = clockMillis();
   }
 
   /** Derives the ID from a counter, so that a restart consumes no seeded random numbers. */
   private static String newRunId() {
-    return Sha1.hex(("run " + RUNS.incrementAndGet()).getBytes(UTF_8));
+    return Sha1.hex(("run " + RUN_COUNTER.incrementAndGet()).getBytes(UTF_8));
   }
 
   /**
@@ -289,7 +289,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   public void restart(Saved saved) {
     lock.lock();
     try {
-      keyspace.replaceBy(saved.keys);
+      keyspace.copyFrom(saved.keys);
       scripts.clear();
       runId = newRunId();
       startedAtMillis = clockMillis();
@@ -309,7 +309,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   public void resume(Saved saved) {
     lock.lock();
     try {
-      keyspace.replaceBy(saved.keys);
+      keyspace.copyFrom(saved.keys);
       runId = saved.runId;
     } finally {
       lock.unlock();
@@ -410,7 +410,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     for (int i = 0; i < words.length; i++) {
       bytes[i] = words[i] instanceof byte[] raw ? raw : words[i].toString().getBytes(UTF_8);
     }
-    Executed executed = execute(messages -> dispatch(bytes, messages));
+    ExecutionResult executed = execute(messages -> dispatch(bytes, messages));
     channels.publish(executed.messages);
     if (executed.error != null) {
       throw executed.error;
@@ -421,7 +421,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   // Command execution
 
   /** A reply, or an error, and the messages to send after it. */
-  record Executed(
+  record ExecutionResult(
       @Nullable Object reply,
       @Nullable RedisReplyException error,
       List<RedisKeyspace.Message> messages) {}
@@ -431,15 +431,15 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
     @Nullable Object run(List<RedisKeyspace.Message> messages);
   }
 
-  private Executed execute(Work work) {
+  private ExecutionResult execute(Work work) {
     lock.lock();
     try {
       List<RedisKeyspace.Message> messages = new ArrayList<>();
       try {
-        return new Executed(work.run(messages), null, messages);
+        return new ExecutionResult(work.run(messages), null, messages);
       } catch (RedisReplyException e) {
         // Messages that a script published before it failed are still delivered.
-        return new Executed(null, e, messages);
+        return new ExecutionResult(null, e, messages);
       }
     } finally {
       lock.unlock();
@@ -494,22 +494,22 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * Returns the time for the next command. As on a real server, commands within the same
    * millisecond get different microseconds.
    */
-  private long microsOfThis() {
+  private long nextCommandMicros() {
     long micros = clockMillis() * 1000;
     boolean sameMillis = lastMicros / 1000 == micros / 1000;
     lastMicros = sameMillis ? Math.min(lastMicros + 1, micros + 999) : micros;
     return lastMicros;
   }
 
-  private RedisKeyspace.Call newCall(byte @Nullable [][] announced) {
+  private RedisKeyspace.Call newCall(byte @Nullable [][] declaredKeys) {
     return new RedisKeyspace.Call(
-        microsOfThis(),
+        nextCommandMicros(),
         outOfMemory,
         readOnly,
         !channels.isDenied(),
         message -> channels.receivers(message).size(),
         this::info,
-        announced);
+        declaredKeys);
   }
 
   private @Nullable Object runScript(
@@ -525,7 +525,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   private @Nullable Object runScript(
       Script script, byte[][] keys, byte[][] args, List<RedisKeyspace.Message> messages) {
     for (byte[] key : keys) {
-      if (!ClusterSlots.same(key, keys[0])) {
+      if (!ClusterSlots.sameSlot(key, keys[0])) {
         throw new RedisReplyException("CROSSSLOT Keys in request don't hash to the same slot");
       }
     }
@@ -613,24 +613,27 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   /** Executes a request that has arrived, and sends the messages that it publishes. */
-  Executed serve(RedisRequest request, Command command, byte[][] keys, byte[][] args) {
+  ExecutionResult serve(RedisRequest request, Command command, byte[][] keys, byte[][] args) {
     count(command.name);
-    Executed executed =
-        observed(request, command.script, messages -> command.action.run(messages, keys, args));
+    ExecutionResult executed =
+        executeObserved(
+            request, command.script, messages -> command.action.run(messages, keys, args));
     channels.publish(executed.messages);
     return executed;
   }
 
-  private Executed observed(RedisRequest request, Supplier<@Nullable String> script, Work work) {
+  private ExecutionResult executeObserved(
+      RedisRequest request, Supplier<@Nullable String> script, Work work) {
     ExecutionObserver watching = observer;
     if (watching == null) {
       return execute(work);
     }
     // The script may have been flushed or loaded since the request was sent.
     String text = script.get();
-    RedisRequest arrived = Objects.equals(text, request.script()) ? request : request.running(text);
+    RedisRequest arrived =
+        Objects.equals(text, request.script()) ? request : request.withScript(text);
     watching.before(arrived);
-    Executed executed = execute(work);
+    ExecutionResult executed = execute(work);
     watching.after(arrived, executed.reply, executed.error);
     return executed;
   }
@@ -657,32 +660,32 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return own.get(key);
+    return firstConnection.get(key);
   }
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
-    return own.getAll(keys);
+    return firstConnection.getAll(keys);
   }
 
   @Override
   public CompletionStage<List<byte[]>> evalsha(String sha1, byte[][] keys, byte[][] args) {
-    return own.evalsha(sha1, keys, args);
+    return firstConnection.evalsha(sha1, keys, args);
   }
 
   @Override
   public CompletionStage<List<byte[]>> eval(byte[] script, byte[][] keys, byte[][] args) {
-    return own.eval(script, keys, args);
+    return firstConnection.eval(script, keys, args);
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
-    return own.timeMicros(key);
+    return firstConnection.timeMicros(key);
   }
 
   @Override
   public Object nodeOf(byte[] key) {
-    return own.nodeOf(key);
+    return firstConnection.nodeOf(key);
   }
 
   @Override
@@ -692,17 +695,17 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return own.subscribe(channel, onMessage);
+    return firstConnection.subscribe(channel, onMessage);
   }
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return own.subscribeToAll(channel, onMessage);
+    return firstConnection.subscribeToAll(channel, onMessage);
   }
 
   /** Closes the first connection. The server and other connections keep working. */
   @Override
   public void close() {
-    own.close();
+    firstConnection.close();
   }
 }

@@ -52,7 +52,7 @@ public abstract class LeaseStoreTck {
   private static final int CONTENDERS = 8;
 
   private final SplittableRandom random = new SplittableRandom(Long.getLong("paddock.tck.seed", 1));
-  private final List<LeaseStore> opened = new ArrayList<>();
+  private final List<LeaseStore> openStores = new ArrayList<>();
   private LeaseStoreHarness harness;
   private LeaseStore store;
   private String name;
@@ -74,14 +74,14 @@ public abstract class LeaseStoreTck {
 
   private LeaseStore open() {
     LeaseStore another = harness.open();
-    opened.add(another);
+    openStores.add(another);
     return another;
   }
 
   @AfterEach
   final void tearDown() {
     if (harness != null) {
-      opened.forEach(LeaseStore::close);
+      openStores.forEach(LeaseStore::close);
       harness.close();
     }
   }
@@ -95,7 +95,7 @@ public abstract class LeaseStoreTck {
         by.acquire(new LeaseRequest(lease, owner, millis, longMillis, Waiting.NOBODY)));
   }
 
-  private LeaseReply granted(LeaseStore by, String owner) {
+  private LeaseReply assertGranted(LeaseStore by, String owner) {
     LeaseReply reply = acquire(by, name, owner, longMillis);
     assertThat(reply.status()).isEqualTo(Status.GRANTED);
     return reply;
@@ -119,7 +119,7 @@ public abstract class LeaseStoreTck {
   @Test
   final void acquire_heldByAnother_isHeldAndStaysTheHolders() {
     String holder = newOwner();
-    LeaseReply first = granted(store, holder);
+    LeaseReply first = assertGranted(store, holder);
 
     LeaseReply second = acquire(open(), name, newOwner(), longMillis);
 
@@ -132,7 +132,7 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void acquire_heldBySameProcess_isHeld() {
-    granted(store, newOwner());
+    assertGranted(store, newOwner());
 
     assertThat(acquire(store, name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
   }
@@ -140,9 +140,9 @@ public abstract class LeaseStoreTck {
   @Test
   final void acquire_replayOfTheSameRequest_isTheSameLeaseAndToken() {
     String owner = newOwner();
-    LeaseReply first = granted(store, owner);
+    LeaseReply first = assertGranted(store, owner);
 
-    assertThat(granted(store, owner).token()).isEqualTo(first.token());
+    assertThat(assertGranted(store, owner).token()).isEqualTo(first.token());
   }
 
   @Test
@@ -167,7 +167,7 @@ public abstract class LeaseStoreTck {
 
   @Test
   final void acquire_otherName_isIndependent() {
-    granted(store, newOwner());
+    assertGranted(store, newOwner());
 
     assertThat(acquire(store, name + "-2", newOwner(), longMillis).status())
         .isEqualTo(Status.GRANTED);
@@ -203,7 +203,7 @@ public abstract class LeaseStoreTck {
     for (int round = 0; round < ROUNDS; round++) {
       LeaseStore by = round % 2 == 0 ? store : another;
       String owner = newOwner();
-      long token = granted(by, owner).token();
+      long token = assertGranted(by, owner).token();
       assertThat(token).isGreaterThan(last);
       last = token;
       assertThat(release(by, owner)).isTrue();
@@ -215,7 +215,7 @@ public abstract class LeaseStoreTck {
     LeaseReply first = acquire(store, name, newOwner(), harness.shortLease().toMillis());
     assertThat(first.status()).isEqualTo(Status.GRANTED);
 
-    assertThat(acquireInTime(open()).token()).isGreaterThan(first.token());
+    assertThat(acquireEventually(open()).token()).isGreaterThan(first.token());
   }
 
   private record Holder(String owner, long token) {}
@@ -224,7 +224,7 @@ public abstract class LeaseStoreTck {
    * Retries until the lease is granted. Each attempt uses a new owner, because the store may still
    * be releasing a refused attempt.
    */
-  private Holder acquireInTime(LeaseStore by) {
+  private Holder acquireEventually(LeaseStore by) {
     Holder[] last = new Holder[1];
     harness.awaitUntil(
         "the lease to run out",
@@ -247,7 +247,7 @@ public abstract class LeaseStoreTck {
     assertThat(first.status()).isEqualTo(Status.GRANTED);
     assertThat(first.millis()).isBetween(1L, millis);
 
-    acquireInTime(open());
+    acquireEventually(open());
 
     if (harness.isRealTime()) {
       assertThat(System.nanoTime() - before).isGreaterThan(first.millis() * 1_000_000L);
@@ -259,7 +259,7 @@ public abstract class LeaseStoreTck {
     String old = newOwner();
     LeaseReply first = acquire(store, name, old, harness.shortLease().toMillis());
     LeaseStore another = open();
-    Holder second = acquireInTime(another);
+    Holder second = acquireEventually(another);
 
     assertThat(harness.await(store.extend(name, old, first.token(), longMillis)))
         .isEqualTo(LeaseExtension.LOST);
@@ -311,11 +311,11 @@ public abstract class LeaseStoreTck {
     harness.passTime(leaseTime.multipliedBy(2));
     if (extension.millis() > 4 * leaseTime.toMillis()) {
       assertThat(acquire(open(), name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
-      assertThat(node().token()).isEqualTo(first.token());
+      assertThat(holderNode().token()).isEqualTo(first.token());
     }
   }
 
-  private LeaseInspection.Node node() {
+  private LeaseInspection.Node holderNode() {
     return harness.await(store.inspect(name)).nodes().stream()
         .filter(node -> node.owner() != null)
         .findFirst()
@@ -325,7 +325,7 @@ public abstract class LeaseStoreTck {
   @Test
   final void extend_byAShorterTime_doesNotShorten() {
     String owner = newOwner();
-    LeaseReply first = granted(store, owner);
+    LeaseReply first = assertGranted(store, owner);
 
     harness.await(store.extend(name, owner, first.token(), store.leaseTimeMin().toMillis()));
 
@@ -336,23 +336,23 @@ public abstract class LeaseStoreTck {
   @Test
   final void extend_byLessThanIsLeft_doesNotRestartTheLease() {
     String owner = newOwner();
-    LeaseReply first = granted(store, owner);
+    LeaseReply first = assertGranted(store, owner);
     Duration brief = harness.shortLease();
     harness.passTime(brief.multipliedBy(3));
-    Duration before = node().remaining();
+    Duration before = holderNode().remaining();
 
     LeaseExtension extension =
         harness.await(store.extend(name, owner, first.token(), brief.toMillis()));
 
     assertThat(extension.extended()).isTrue();
-    assertThat(node().remaining()).isLessThanOrEqualTo(before.plus(brief));
-    assertThat(node().token()).isEqualTo(first.token());
+    assertThat(holderNode().remaining()).isLessThanOrEqualTo(before.plus(brief));
+    assertThat(holderNode().token()).isEqualTo(first.token());
   }
 
   @Test
   final void extend_byAnotherOwner_isLostAndChangesNothing() {
     String owner = newOwner();
-    LeaseReply first = granted(store, owner);
+    LeaseReply first = assertGranted(store, owner);
 
     assertThat(harness.await(open().extend(name, newOwner(), first.token(), longMillis)))
         .isEqualTo(LeaseExtension.LOST);
@@ -371,16 +371,16 @@ public abstract class LeaseStoreTck {
   @Test
   final void release_byItsOwner_freesItOnce() {
     String owner = newOwner();
-    granted(store, owner);
+    assertGranted(store, owner);
 
     assertThat(release(store, owner)).isTrue();
     assertThat(release(store, owner)).isFalse();
-    granted(open(), newOwner());
+    assertGranted(open(), newOwner());
   }
 
   @Test
   final void release_byAnother_leavesIt() {
-    granted(store, newOwner());
+    assertGranted(store, newOwner());
 
     assertThat(release(open(), newOwner())).isFalse();
     assertThat(acquire(store, name, newOwner(), longMillis).status()).isEqualTo(Status.HELD);
@@ -458,7 +458,7 @@ public abstract class LeaseStoreTck {
     holder.runBriefJob(hold);
 
     // The holder's clock never advances, as if its process had exited.
-    acquireInTime(store);
+    acquireEventually(store);
 
     if (harness.isRealTime()) {
       assertThat(System.nanoTime() - before).isGreaterThan(hold.toNanos() * 98 / 100);
@@ -468,11 +468,11 @@ public abstract class LeaseStoreTck {
   @Test
   final void minimumHold_ofAnotherOwner_changesNothing() {
     String owner = newOwner();
-    granted(store, owner);
+    assertGranted(store, owner);
 
     if (store instanceof LeaseExpiry expiry) {
       assertThat(harness.await(expiry.expireAfter(name, newOwner(), 1))).isFalse();
-      assertThat(node().remaining()).isGreaterThan(Duration.ofMillis(longMillis / 2));
+      assertThat(holderNode().remaining()).isGreaterThan(Duration.ofMillis(longMillis / 2));
     }
     assertThat(release(store, owner)).isTrue();
   }
@@ -482,7 +482,7 @@ public abstract class LeaseStoreTck {
   @Test
   final void hint_releaseWhileSomebodyWaits_arrives() {
     String owner = newOwner();
-    granted(store, owner);
+    assertGranted(store, owner);
     LeaseStore waiter = open();
     AtomicInteger hints = new AtomicInteger();
     HintSubscription subscription = waiter.subscribe(name, hints::incrementAndGet);
@@ -510,13 +510,13 @@ public abstract class LeaseStoreTck {
   final void inspect_freeThenHeldThenFree_saysSo() {
     assertThat(harness.await(store.inspect(name)).verdict()).isEqualTo(Verdict.FREE);
     String owner = newOwner();
-    LeaseReply reply = granted(store, owner);
+    LeaseReply reply = assertGranted(store, owner);
 
     LeaseInspection held = harness.await(open().inspect(name));
     assertThat(held.name()).isEqualTo(name);
     assertThat(held.verdict()).isEqualTo(Verdict.HELD);
-    assertThat(node().owner()).isEqualTo(owner);
-    assertThat(node().token()).isEqualTo(reply.token());
+    assertThat(holderNode().owner()).isEqualTo(owner);
+    assertThat(holderNode().token()).isEqualTo(reply.token());
     assertThat(held.nodes()).allMatch(node -> node.error() == null);
 
     release(store, owner);

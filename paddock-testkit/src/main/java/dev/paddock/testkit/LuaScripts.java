@@ -37,7 +37,7 @@ import org.luaj.vm2.lib.VarArgFunction;
  * <p>This class is thread-safe, because each run has its own table of globals.
  */
 final class LuaScripts {
-  private static final String[] FROM_BASE = {
+  private static final String[] BASE_FUNCTIONS = {
     "assert",
     "getmetatable",
     "ipairs",
@@ -50,10 +50,10 @@ final class LuaScripts {
     "setmetatable",
     "type"
   };
-  private static final String[] FROM_STRING = {
+  private static final String[] STRING_FUNCTIONS = {
     "byte", "char", "find", "gmatch", "gsub", "len", "match", "rep", "reverse", "sub"
   };
-  private static final String[] FROM_MATH = {
+  private static final String[] MATH_FUNCTIONS = {
     "abs", "ceil", "exp", "floor", "fmod", "huge", "max", "min", "modf", "pi", "pow", "sqrt"
   };
   private static final LuaString ERR = LuaString.valueOf("err");
@@ -64,12 +64,12 @@ final class LuaScripts {
   private static final LuaString REDIS = LuaString.valueOf("redis");
 
   /** Executes {@code redis.call} for the script that is running on the current thread. */
-  private static final ThreadLocal<Function<byte[][], @Nullable Object>> CURRENT =
+  private static final ThreadLocal<Function<byte[][], @Nullable Object>> COMMAND_EXECUTOR =
       new ThreadLocal<>();
 
   private static final LuaTable BASE = base();
-  private static final LuaTable LIBRARY = library();
-  private static final LuaTable GUARD = guard();
+  private static final LuaTable REDIS_TABLE = redisTable();
+  private static final LuaTable GLOBALS_METATABLE = globalsMetatable();
 
   private LuaScripts() {}
 
@@ -81,14 +81,14 @@ final class LuaScripts {
     stock.load(new StringLib());
     stock.load(new TableLib());
     stock.load(new MathLib());
-    for (String name : FROM_BASE) {
+    for (String name : BASE_FUNCTIONS) {
       base.set(name, stock.get(name));
     }
-    base.set("math", pick(stock.get("math").checktable(), FROM_MATH));
-    LuaTable string = pick(stock.get("string").checktable(), FROM_STRING);
+    base.set("math", pick(stock.get("math").checktable(), MATH_FUNCTIONS));
+    LuaTable string = pick(stock.get("string").checktable(), STRING_FUNCTIONS);
     string.set("format", function(CNumbers::format));
-    string.set("lower", function(args -> mapped(args, 'A', 'Z', 'a' - 'A')));
-    string.set("upper", function(args -> mapped(args, 'a', 'z', 'A' - 'a')));
+    string.set("lower", function(args -> changeCase(args, 'A', 'Z', 'a' - 'A')));
+    string.set("upper", function(args -> changeCase(args, 'a', 'z', 'A' - 'a')));
     base.set("string", string);
     LuaTable table =
         pick(stock.get("table").checktable(), new String[] {"insert", "remove", "sort"});
@@ -138,21 +138,21 @@ final class LuaScripts {
     LuaTable env = new LuaTable(0, 4);
     env.rawset(KEYS, strings(keys));
     env.rawset(ARGV, strings(args));
-    env.rawset(REDIS, LIBRARY);
-    env.setmetatable(GUARD);
-    CURRENT.set(redis);
+    env.rawset(REDIS, REDIS_TABLE);
+    env.setmetatable(GLOBALS_METATABLE);
+    COMMAND_EXECUTOR.set(redis);
     try {
-      return reply(new LuaClosure(script, env).call());
+      return toReply(new LuaClosure(script, env).call());
     } catch (LuaError e) {
       LuaValue thrown = message(e);
       String message = isError(thrown) ? thrown.get(ERR).tojstring() : "ERR " + thrown.tojstring();
       throw new RedisReplyException(message + " script: " + sha1 + ", on @user_script.");
     } finally {
-      CURRENT.remove();
+      COMMAND_EXECUTOR.remove();
     }
   }
 
-  private static LuaTable guard() {
+  private static LuaTable globalsMetatable() {
     LuaTable guard = new LuaTable();
     guard.set(
         LuaValue.INDEX,
@@ -177,12 +177,12 @@ final class LuaScripts {
   }
 
   /** The {@code redis} table. It is read-only once built, because all scripts share it. */
-  private static final class Library extends LuaTable {
-    private boolean complete;
+  private static final class ReadOnlyTable extends LuaTable {
+    private boolean frozen;
 
     @Override
     public void rawset(LuaValue key, LuaValue value) {
-      if (complete) {
+      if (frozen) {
         throw new LuaError("Attempt to modify a readonly table");
       }
       super.rawset(key, value);
@@ -194,8 +194,8 @@ final class LuaScripts {
     }
   }
 
-  private static LuaTable library() {
-    Library library = new Library();
+  private static LuaTable redisTable() {
+    ReadOnlyTable library = new ReadOnlyTable();
     library.set(
         "call",
         function(
@@ -207,8 +207,8 @@ final class LuaScripts {
               return reply;
             }));
     library.set("pcall", function(LuaScripts::execute));
-    library.set("error_reply", function(args -> single(ERR, args)));
-    library.set("status_reply", function(args -> single(OK, args)));
+    library.set("error_reply", function(args -> singleFieldTable(ERR, args)));
+    library.set("status_reply", function(args -> singleFieldTable(OK, args)));
     library.set("sha1hex", function(args -> LuaString.valueOf(Sha1.hex(bytes(args.arg(1))))));
     library.set("log", function(args -> LuaValue.NONE));
     library.set("LOG_DEBUG", 0);
@@ -217,11 +217,11 @@ final class LuaScripts {
     library.set("LOG_WARNING", 3);
     library.set("REDIS_VERSION", "7.0.15");
     library.set("REDIS_VERSION_NUM", 0x0007000f);
-    library.complete = true;
+    library.frozen = true;
     return library;
   }
 
-  private static LuaTable single(LuaString name, Varargs args) {
+  private static LuaTable singleFieldTable(LuaString name, Varargs args) {
     LuaTable table = new LuaTable();
     table.set(name, args.checkstring(1));
     return table;
@@ -240,7 +240,7 @@ final class LuaScripts {
       words[i] = bytes(word);
     }
     try {
-      return value(CURRENT.get().apply(words));
+      return toLua(COMMAND_EXECUTOR.get().apply(words));
     } catch (RedisReplyException e) {
       return error(String.valueOf(e.getMessage()));
     }
@@ -256,7 +256,7 @@ final class LuaScripts {
     return table;
   }
 
-  private static LuaValue value(@Nullable Object reply) {
+  private static LuaValue toLua(@Nullable Object reply) {
     if (reply == null) {
       return LuaValue.FALSE;
     }
@@ -275,22 +275,22 @@ final class LuaScripts {
     List<?> items = (List<?>) reply;
     LuaTable table = new LuaTable(items.size(), 0);
     for (int i = 0; i < items.size(); i++) {
-      table.set(i + 1, value(items.get(i)));
+      table.set(i + 1, toLua(items.get(i)));
     }
     return table;
   }
 
-  private static @Nullable Object reply(LuaValue value) {
+  private static @Nullable Object toReply(LuaValue value) {
     return switch (value.type()) {
       case LuaValue.TSTRING -> bytes(value);
       case LuaValue.TNUMBER -> (long) value.todouble();
       case LuaValue.TBOOLEAN -> value.toboolean() ? 1L : null;
-      case LuaValue.TTABLE -> reply(value.checktable());
+      case LuaValue.TTABLE -> toReply(value.checktable());
       default -> null;
     };
   }
 
-  private static Object reply(LuaTable table) {
+  private static Object toReply(LuaTable table) {
     if (isError(table)) {
       throw new RedisReplyException(table.get(ERR).tojstring());
     }
@@ -299,14 +299,14 @@ final class LuaScripts {
     }
     List<@Nullable Object> items = new ArrayList<>();
     for (int i = 1; !table.rawget(i).isnil(); i++) {
-      items.add(reply(table.rawget(i)));
+      items.add(toReply(table.rawget(i)));
     }
     return items;
   }
 
   private static byte[] bytes(LuaValue value) {
     if (value.type() == LuaValue.TNUMBER) {
-      return CNumbers.argument(value.todouble()).getBytes(ISO_8859_1);
+      return CNumbers.formatArgument(value.todouble()).getBytes(ISO_8859_1);
     }
     LuaString string = value.checkstring();
     byte[] copy = new byte[string.m_length];
@@ -378,7 +378,7 @@ final class LuaScripts {
     return LuaString.valueUsing(out.toByteArray());
   }
 
-  private static LuaValue mapped(Varargs args, char from, char to, int shift) {
+  private static LuaValue changeCase(Varargs args, char from, char to, int shift) {
     byte[] bytes = bytes(args.checkstring(1));
     for (int i = 0; i < bytes.length; i++) {
       if (bytes[i] >= from && bytes[i] <= to) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Waiting in real time, with a timeout that is generous enough for a slow machine. */
 final class RealTime {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 5;
 
   private RealTime() {}
@@ -24,12 +24,13 @@ final class RealTime {
   static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     try {
-      return future.get(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+      return future.get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       // Rethrow as the CompletionException that the harness documents.
       return future.join();
     } catch (TimeoutException e) {
-      throw new AssertionError("timed out after " + LIMIT + " waiting for a stage to complete", e);
+      throw new AssertionError(
+          "timed out after " + TIMEOUT + " waiting for a stage to complete", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted while waiting for a stage to complete", e);
@@ -39,8 +40,8 @@ final class RealTime {
   static void awaitUntil(String what, BooleanSupplier condition) {
     long start = System.nanoTime();
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - start > LIMIT.toNanos()) {
-        throw new AssertionError("timed out after " + LIMIT + " waiting for " + what);
+      if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+        throw new AssertionError("timed out after " + TIMEOUT + " waiting for " + what);
       }
       try {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

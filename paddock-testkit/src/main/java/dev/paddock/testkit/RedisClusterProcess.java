@@ -52,8 +52,8 @@ public final class RedisClusterProcess implements AutoCloseable {
 
   private static final int PORT_MIN = 12_000;
   private static final int PORT_END = 22_000;
-  private static final int PORT_TRIES_MAX = 200;
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final int MAX_PORT_ATTEMPTS = 200;
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final List<RedisServerProcess> nodes = new ArrayList<>();
   private final RedisConsole console = new ClusterConsole();
@@ -67,7 +67,7 @@ public final class RedisClusterProcess implements AutoCloseable {
    * @throws IllegalStateException if the cluster fails to start
    */
   public static RedisClusterProcess start(String... settings) {
-    return start(RedisServerProcess.chosen(), settings);
+    return start(RedisServerProcess.configuredBinary(), settings);
   }
 
   /** Like {@link #start(String...)}, with the given server binary. */
@@ -75,7 +75,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     RedisClusterProcess cluster = new RedisClusterProcess();
     try {
       cluster.launch(program, settings);
-      cluster.form();
+      cluster.formCluster();
       cluster.awaitStable();
       return cluster;
     } catch (RuntimeException e) {
@@ -104,7 +104,7 @@ public final class RedisClusterProcess implements AutoCloseable {
 
   /** Returns a free port whose cluster bus port is free too. */
   private static int freePort(SplittableRandom random) {
-    for (int attempt = 0; attempt < PORT_TRIES_MAX; attempt++) {
+    for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
       int port = random.nextInt(PORT_MIN, PORT_END);
       if (isFree(port) && isFree(port + BUS_OFFSET)) {
         return port;
@@ -121,7 +121,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     }
   }
 
-  private void form() {
+  private void formCluster() {
     for (int i = 0; i < NODES; i++) {
       nodes.get(i).console().command("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
     }
@@ -134,7 +134,9 @@ public final class RedisClusterProcess implements AutoCloseable {
     for (RedisServerProcess node : nodes) {
       await(
           "all nodes to know each other",
-          () -> has(node, "cluster_known_nodes:" + NODES) && !view(node).contains("handshake"));
+          () ->
+              clusterInfoHas(node, "cluster_known_nodes:" + NODES)
+                  && !clusterNodes(node).contains("handshake"));
     }
     for (int i = MASTERS; i < NODES; i++) {
       String master = id(nodes.get(i - MASTERS));
@@ -163,15 +165,15 @@ public final class RedisClusterProcess implements AutoCloseable {
 
   private boolean isStable() {
     String owners = null;
-    for (RedisServerProcess node : running()) {
+    for (RedisServerProcess node : runningNodes()) {
       String info = node.console().text("INFO", "replication");
       boolean replica = info.contains("role:slave");
-      if (!has(node, "cluster_state:ok")
-          || !has(node, "cluster_slots_ok:" + SLOTS)
+      if (!clusterInfoHas(node, "cluster_state:ok")
+          || !clusterInfoHas(node, "cluster_slots_ok:" + SLOTS)
           || (replica && !info.contains("master_link_status:up"))) {
         return false;
       }
-      String seen = owners(node);
+      String seen = topology(node);
       if (owners != null && !owners.equals(seen)) {
         return false;
       }
@@ -181,16 +183,16 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   /** Describes the roles and slots of all healthy nodes, as the given node sees them. */
-  private static String owners(RedisServerProcess node) {
-    return view(node)
+  private static String topology(RedisServerProcess node) {
+    return clusterNodes(node)
         .lines()
         .filter(line -> !line.contains("fail"))
-        .map(RedisClusterProcess::owner)
+        .map(RedisClusterProcess::describeNode)
         .sorted()
         .collect(Collectors.joining("\n"));
   }
 
-  private static String owner(String line) {
+  private static String describeNode(String line) {
     String[] words = line.split(" ", -1);
     StringBuilder owner = new StringBuilder(words[0]);
     owner.append(words[2].contains("master") ? " master" : " of " + words[3]);
@@ -202,11 +204,11 @@ public final class RedisClusterProcess implements AutoCloseable {
     return owner.toString();
   }
 
-  private static boolean has(RedisServerProcess node, String line) {
+  private static boolean clusterInfoHas(RedisServerProcess node, String line) {
     return node.console().text("CLUSTER", "INFO").contains(line + "\r\n");
   }
 
-  private static String view(RedisServerProcess node) {
+  private static String clusterNodes(RedisServerProcess node) {
     return node.console().text("CLUSTER", "NODES");
   }
 
@@ -214,7 +216,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     return node.console().text("CLUSTER", "MYID");
   }
 
-  private List<RedisServerProcess> running() {
+  private List<RedisServerProcess> runningNodes() {
     List<RedisServerProcess> running =
         nodes.stream().filter(RedisServerProcess::isRunning).collect(Collectors.toList());
     if (running.isEmpty()) {
@@ -277,8 +279,8 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   private @Nullable RedisServerProcess findMaster(int slot) {
-    for (RedisServerProcess node : running()) {
-      for (String line : view(node).split("\n", -1)) {
+    for (RedisServerProcess node : runningNodes()) {
+      for (String line : clusterNodes(node).split("\n", -1)) {
         String[] words = line.split(" ", -1);
         if (words.length > 8 && words[2].equals("myself,master") && covers(words, slot)) {
           return node;
@@ -303,8 +305,8 @@ public final class RedisClusterProcess implements AutoCloseable {
 
   /** Returns the running masters that serve slots, in no particular order. */
   public List<RedisServerProcess> masters() {
-    return running().stream()
-        .filter(node -> view(node).lines().anyMatch(RedisClusterProcess::isServingMaster))
+    return runningNodes().stream()
+        .filter(node -> clusterNodes(node).lines().anyMatch(RedisClusterProcess::isServingMaster))
         .collect(Collectors.toList());
   }
 
@@ -387,7 +389,7 @@ public final class RedisClusterProcess implements AutoCloseable {
     public void move(byte[]... keys) {
       List<Object> words =
           new ArrayList<>(
-              List.of("MIGRATE", "127.0.0.1", target.port(), "", 0, LIMIT.toMillis(), "KEYS"));
+              List.of("MIGRATE", "127.0.0.1", target.port(), "", 0, TIMEOUT.toMillis(), "KEYS"));
       words.addAll(List.of(keys));
       source.console().command(words.toArray());
     }
@@ -426,7 +428,7 @@ public final class RedisClusterProcess implements AutoCloseable {
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    Servers.await(LIMIT, what, condition);
+    Servers.await(TIMEOUT, what, condition);
   }
 
   /** Stops all nodes and deletes their directories. Calling it again has no effect. */
@@ -444,8 +446,8 @@ public final class RedisClusterProcess implements AutoCloseable {
     @Override
     public @Nullable Object command(Object... words) {
       return switch (words[0].toString().toUpperCase(Locale.ROOT)) {
-        case "ACL" -> all(running(), words);
-        case "CONFIG", "FLUSHALL", "SCRIPT", "CLIENT" -> all(masters(), words);
+        case "ACL" -> sendToAll(runningNodes(), words);
+        case "CONFIG", "FLUSHALL", "SCRIPT", "CLIENT" -> sendToAll(masters(), words);
         case "KEYS" -> keys(words);
         case "TIME" -> masters().get(0).console().command(words);
         default -> masterOf(firstKey(words)).console().command(words);
@@ -464,7 +466,7 @@ public final class RedisClusterProcess implements AutoCloseable {
       return words[1] instanceof byte[] bytes ? bytes : words[1].toString().getBytes(UTF_8);
     }
 
-    private @Nullable Object all(List<RedisServerProcess> targets, Object... words) {
+    private @Nullable Object sendToAll(List<RedisServerProcess> targets, Object... words) {
       Object reply = null;
       for (RedisServerProcess node : targets) {
         reply = node.console().command(words);

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * @since 0.1.0
  */
 public final class RedisCommands implements RedisConsole, AutoCloseable {
-  private static final int LINE_BYTES_MAX = 64 * 1024;
-  private static final long BULK_BYTES_MAX = 512L * 1024 * 1024;
-  private static final int ITEMS_MAX = 1024 * 1024;
+  private static final int MAX_LINE_BYTES = 64 * 1024;
+  private static final long MAX_BULK_BYTES = 512L * 1024 * 1024;
+  private static final int MAX_ARRAY_LENGTH = 1024 * 1024;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Socket socket;
@@ -84,7 +84,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     lock.lock();
     try {
       send(words);
-      return reply();
+      return readReply();
     } catch (IOException e) {
       close();
       throw new StoreException("no answer: " + e, e, true);
@@ -106,7 +106,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     out.flush();
   }
 
-  private @Nullable Object reply() throws IOException {
+  private @Nullable Object readReply() throws IOException {
     Object reply = read();
     if (reply instanceof RedisReplyException error) {
       throw error;
@@ -121,7 +121,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
   }
 
   private @Nullable Object read() throws IOException {
-    String line = line();
+    String line = readLine();
     if (line.isEmpty()) {
       throw new IOException("an empty line instead of a reply");
     }
@@ -129,14 +129,14 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     return switch (line.charAt(0)) {
       case '+' -> rest;
       case '-' -> new RedisReplyException(rest);
-      case ':' -> number(rest);
-      case '$' -> bulk(number(rest));
-      case '*' -> array(number(rest));
+      case ':' -> parseNumber(rest);
+      case '$' -> readBulk(parseNumber(rest));
+      case '*' -> readArray(parseNumber(rest));
       default -> throw new IOException("unknown reply type " + (int) line.charAt(0));
     };
   }
 
-  private static long number(String text) throws IOException {
+  private static long parseNumber(String text) throws IOException {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
@@ -144,11 +144,11 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     }
   }
 
-  private byte @Nullable [] bulk(long length) throws IOException {
+  private byte @Nullable [] readBulk(long length) throws IOException {
     if (length < 0) {
       return null;
     }
-    if (length > BULK_BYTES_MAX) {
+    if (length > MAX_BULK_BYTES) {
       throw new IOException("a reply of " + length + " bytes");
     }
     byte[] bytes = in.readNBytes((int) length);
@@ -158,11 +158,11 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     return bytes;
   }
 
-  private @Nullable List<@Nullable Object> array(long length) throws IOException {
+  private @Nullable List<@Nullable Object> readArray(long length) throws IOException {
     if (length < 0) {
       return null;
     }
-    if (length > ITEMS_MAX) {
+    if (length > MAX_ARRAY_LENGTH) {
       throw new IOException("a reply of " + length + " items");
     }
     List<@Nullable Object> items = new ArrayList<>();
@@ -172,7 +172,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
     return items;
   }
 
-  private String line() throws IOException {
+  private String readLine() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     while (true) {
       int c = in.read();
@@ -185,7 +185,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
         }
         return line.toString(UTF_8);
       }
-      if (line.size() == LINE_BYTES_MAX) {
+      if (line.size() == MAX_LINE_BYTES) {
         throw new IOException("a line of a reply is too long");
       }
       line.write(c);

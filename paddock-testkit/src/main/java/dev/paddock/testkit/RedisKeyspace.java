@@ -33,9 +33,9 @@ final class RedisKeyspace {
   private static final String WRONG_TYPE =
       "WRONGTYPE Operation against a key holding the wrong kind of value";
   private static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";
-  private static final String SYNTAX = "ERR syntax error";
-  private static final long STRING_BYTES_MAX = 512L * 1024 * 1024;
-  private static final long NEVER = -1;
+  private static final String SYNTAX_ERROR = "ERR syntax error";
+  private static final long MAX_STRING_BYTES = 512L * 1024 * 1024;
+  private static final long NO_EXPIRY = -1;
   private static final Set<String> EXPIRE_CONDITIONS = Set.of("NX", "XX", "GT", "LT");
 
   /** The execution context of one command or script. */
@@ -49,7 +49,7 @@ final class RedisKeyspace {
     final ToLongFunction<Message> receivers;
 
     /** The script's KEYS, or null outside a script, where all keys are accessible. */
-    final byte @Nullable [][] announced;
+    final byte @Nullable [][] declaredKeys;
 
     private final StoreKey @Nullable [] names;
 
@@ -68,22 +68,22 @@ final class RedisKeyspace {
         boolean mayPublish,
         ToLongFunction<Message> receivers,
         UnaryOperator<String> info,
-        byte @Nullable [][] announced) {
+        byte @Nullable [][] declaredKeys) {
       this.nowMicros = nowMicros;
       this.outOfMemory = outOfMemory;
       this.readOnly = readOnly;
       this.mayPublish = mayPublish;
       this.receivers = receivers;
       this.info = info;
-      this.announced = announced;
-      this.names = announced == null ? null : new StoreKey[announced.length];
+      this.declaredKeys = declaredKeys;
+      this.names = declaredKeys == null ? null : new StoreKey[declaredKeys.length];
     }
 
     /** Converts a key to a StoreKey, caching the result for the script's declared keys. */
     private StoreKey name(byte[] key) {
-      if (announced != null && names != null) {
-        for (int i = 0; i < announced.length; i++) {
-          if (Arrays.equals(announced[i], key)) {
+      if (declaredKeys != null && names != null) {
+        for (int i = 0; i < declaredKeys.length; i++) {
+          if (Arrays.equals(declaredKeys[i], key)) {
             StoreKey name = names[i];
             if (name == null) {
               name = StoreKey.of(key);
@@ -97,7 +97,7 @@ final class RedisKeyspace {
     }
 
     boolean inScript() {
-      return announced != null;
+      return declaredKeys != null;
     }
 
     long nowMillis() {
@@ -131,7 +131,7 @@ final class RedisKeyspace {
   }
 
   @FunctionalInterface
-  interface Body {
+  interface Handler {
     @Nullable Object run(RedisKeyspace space, Call call, byte[][] words);
   }
 
@@ -146,26 +146,26 @@ final class RedisKeyspace {
   /**
    * A supported command. As in Redis, its arity includes the name, and is negative for a minimum.
    */
-  record Command(int arity, Access access, boolean manyKeys, Body body) {}
+  record Command(int arity, Access access, boolean multiKey, Handler handler) {}
 
   /** A value and its expiry time. */
-  private static final class Cell {
+  private static final class Entry {
     Object value;
-    long expiresAtMillis = NEVER;
+    long expiresAtMillis = NO_EXPIRY;
 
     /** The last snapshot of this key, which is reused until the next write to any key. */
-    private @Nullable KeyState shown;
+    private @Nullable KeyState cachedState;
 
-    private long shownAfter;
+    private long cachedAtWrite;
 
-    Cell(Object value) {
+    Entry(Object value) {
       this.value = value;
     }
   }
 
   private static final Map<String, Command> COMMANDS = commands();
 
-  private final Map<StoreKey, Cell> cells = new LinkedHashMap<>();
+  private final Map<StoreKey, Entry> entries = new LinkedHashMap<>();
   private long writes;
 
   private static Map<String, Command> commands() {
@@ -176,7 +176,7 @@ final class RedisKeyspace {
     all.put("PUBLISH", new Command(3, Access.NONE, false, (s, c, w) -> publish(c, w, false)));
     all.put("SPUBLISH", new Command(3, Access.NONE, false, (s, c, w) -> publish(c, w, true)));
     all.put("INFO", new Command(-1, Access.NONE, false, RedisKeyspace::info));
-    all.put("DBSIZE", new Command(1, Access.NONE, false, (s, c, w) -> (long) s.cells.size()));
+    all.put("DBSIZE", new Command(1, Access.NONE, false, (s, c, w) -> (long) s.entries.size()));
     all.put("SCAN", new Command(-2, Access.NONE, false, RedisKeyspace::scan));
     all.put("FLUSHALL", new Command(-1, Access.WRITE, false, (s, c, w) -> s.flush()));
 
@@ -215,11 +215,6 @@ final class RedisKeyspace {
     return Map.copyOf(all);
   }
 
-  /** Returns whether this model supports the command. */
-  static boolean knows(String name) {
-    return COMMANDS.containsKey(name.toUpperCase(Locale.ROOT));
-  }
-
   /** Returns the command with this name in any case, or null if it is not supported. */
   private static @Nullable Command command(String name) {
     Command command = COMMANDS.get(name);
@@ -246,7 +241,7 @@ final class RedisKeyspace {
     if (command.access == Access.READ
         || ((command.access == Access.WRITE || command.access == Access.DENY_OOM)
             && words.length > 1)) {
-      checkAnnounced(call, words, command.manyKeys);
+      checkDeclared(call, words, command.multiKey);
     }
     if (command.access == Access.WRITE || command.access == Access.DENY_OOM) {
       if (call.readOnly) {
@@ -258,22 +253,22 @@ final class RedisKeyspace {
       call.hasWritten = true;
       writes++;
     }
-    return command.body.run(this, call, words);
+    return command.handler.run(this, call, words);
   }
 
-  private static void checkAnnounced(Call call, byte[][] words, boolean all) {
-    byte[][] announced = call.announced;
-    if (announced == null) {
+  private static void checkDeclared(Call call, byte[][] words, boolean all) {
+    byte[][] declaredKeys = call.declaredKeys;
+    if (declaredKeys == null) {
       return;
     }
     for (int i = 1; i < (all ? words.length : 2); i++) {
-      if (!isAmong(announced, words[i])) {
+      if (!contains(declaredKeys, words[i])) {
         throw error("ERR Script attempted to access a key that is not among its KEYS");
       }
     }
   }
 
-  private static boolean isAmong(byte[][] keys, byte[] wanted) {
+  private static boolean contains(byte[][] keys, byte[] wanted) {
     for (byte[] key : keys) {
       if (Arrays.equals(key, wanted)) {
         return true;
@@ -301,31 +296,33 @@ final class RedisKeyspace {
 
   RedisKeyspace copy() {
     RedisKeyspace copy = new RedisKeyspace();
-    copy.replaceBy(this);
+    copy.copyFrom(this);
     return copy;
   }
 
   /** Replaces all keys with a copy of another keyspace's keys. */
-  void replaceBy(RedisKeyspace other) {
-    cells.clear();
-    other.cells.forEach(
-        (key, cell) -> {
+  void copyFrom(RedisKeyspace other) {
+    entries.clear();
+    other.entries.forEach(
+        (key, entry) -> {
           // Only hashes are modified in place, so strings and lists can be shared.
-          Cell own =
-              new Cell(
-                  cell.value instanceof Map<?, ?> ? new LinkedHashMap<>(hash(cell)) : cell.value);
-          own.expiresAtMillis = cell.expiresAtMillis;
-          cells.put(key, own);
+          Entry own =
+              new Entry(
+                  entry.value instanceof Map<?, ?>
+                      ? new LinkedHashMap<>(hash(entry))
+                      : entry.value);
+          own.expiresAtMillis = entry.expiresAtMillis;
+          entries.put(key, own);
         });
   }
 
   /** Returns the state of every key that has not expired. */
   Map<StoreKey, KeyState> snapshot(long nowMillis) {
     Map<StoreKey, KeyState> all = new LinkedHashMap<>();
-    for (StoreKey key : List.copyOf(cells.keySet())) {
-      Cell cell = find(nowMillis, key);
-      if (cell != null) {
-        all.put(key, state(cell, nowMillis));
+    for (StoreKey key : List.copyOf(entries.keySet())) {
+      Entry entry = find(nowMillis, key);
+      if (entry != null) {
+        all.put(key, state(entry, nowMillis));
       }
     }
     return all;
@@ -333,37 +330,39 @@ final class RedisKeyspace {
 
   /** Returns the state of a key, or null if it does not exist. */
   @Nullable KeyState state(StoreKey key, long nowMillis) {
-    Cell cell = find(nowMillis, key);
-    return cell == null ? null : state(cell, nowMillis);
+    Entry entry = find(nowMillis, key);
+    return entry == null ? null : state(entry, nowMillis);
   }
 
-  private KeyState state(Cell cell, long nowMillis) {
-    long ttlMillis = cell.expiresAtMillis == NEVER ? NEVER : cell.expiresAtMillis - nowMillis;
-    KeyState shown = cell.shown;
-    if (shown == null || cell.shownAfter != writes) {
-      shown = state(cell);
-    } else if (shown.ttlMillis() == ttlMillis) {
-      return shown;
+  private KeyState state(Entry entry, long nowMillis) {
+    long ttlMillis =
+        entry.expiresAtMillis == NO_EXPIRY ? NO_EXPIRY : entry.expiresAtMillis - nowMillis;
+    KeyState cachedState = entry.cachedState;
+    if (cachedState == null || entry.cachedAtWrite != writes) {
+      cachedState = state(entry);
+    } else if (cachedState.ttlMillis() == ttlMillis) {
+      return cachedState;
     }
-    shown = new KeyState(shown.type(), shown.string(), shown.fields(), ttlMillis);
-    cell.shown = shown;
-    cell.shownAfter = writes;
-    return shown;
+    cachedState =
+        new KeyState(cachedState.type(), cachedState.string(), cachedState.fields(), ttlMillis);
+    entry.cachedState = cachedState;
+    entry.cachedAtWrite = writes;
+    return cachedState;
   }
 
-  private static KeyState state(Cell cell) {
+  private static KeyState state(Entry entry) {
     Map<String, String> fields = new LinkedHashMap<>();
-    if (cell.value instanceof Map<?, ?>) {
-      hash(cell)
+    if (entry.value instanceof Map<?, ?>) {
+      hash(entry)
           .forEach(
               (field, value) ->
                   fields.put(new String(field.bytes(), ISO_8859_1), new String(value, ISO_8859_1)));
     }
     return new KeyState(
-        typeOf(cell),
-        cell.value instanceof byte[] bytes ? new String(bytes, ISO_8859_1) : null,
+        typeOf(entry),
+        entry.value instanceof byte[] bytes ? new String(bytes, ISO_8859_1) : null,
         fields,
-        NEVER);
+        NO_EXPIRY);
   }
 
   private static List<@Nullable Object> time(Call call) {
@@ -387,7 +386,7 @@ final class RedisKeyspace {
   }
 
   private Object flush() {
-    cells.clear();
+    entries.clear();
     return "OK";
   }
 
@@ -400,23 +399,23 @@ final class RedisKeyspace {
   }
 
   private static Object type(RedisKeyspace space, Call call, byte[][] words) {
-    Cell cell = space.find(call, words[1]);
-    return cell == null ? "none" : typeOf(cell);
+    Entry entry = space.find(call, words[1]);
+    return entry == null ? "none" : typeOf(entry);
   }
 
-  private static String typeOf(Cell cell) {
-    return cell.value instanceof byte[] ? "string" : cell.value instanceof Map ? "hash" : "list";
+  private static String typeOf(Entry entry) {
+    return entry.value instanceof byte[] ? "string" : entry.value instanceof Map ? "hash" : "list";
   }
 
   private Object ttl(Call call, byte[][] words, int unit) {
-    Cell cell = find(call, words[1]);
-    if (cell == null) {
+    Entry entry = find(call, words[1]);
+    if (entry == null) {
       return -2L;
     }
-    if (cell.expiresAtMillis == NEVER) {
+    if (entry.expiresAtMillis == NO_EXPIRY) {
       return -1L;
     }
-    long left = Math.max(0, cell.expiresAtMillis - call.nowMillis());
+    long left = Math.max(0, entry.expiresAtMillis - call.nowMillis());
     return unit == 1 ? left : (left + unit / 2) / unit;
   }
 
@@ -424,7 +423,7 @@ final class RedisKeyspace {
     long count = 0;
     for (int i = 1; i < words.length; i++) {
       if (space.find(call, words[i]) != null) {
-        space.cells.remove(call.name(words[i]));
+        space.entries.remove(call.name(words[i]));
         count++;
       }
     }
@@ -449,45 +448,45 @@ final class RedisKeyspace {
       throw error(
           "ERR invalid expire time in '" + ascii(words[0]).toLowerCase(Locale.ROOT) + "' command");
     }
-    Cell cell = find(call, words[1]);
-    if (cell == null) {
+    Entry entry = find(call, words[1]);
+    if (entry == null) {
       return 0L;
     }
     for (String condition : conditions) {
       boolean ok =
           switch (condition) {
-            case "NX" -> cell.expiresAtMillis == NEVER;
-            case "XX" -> cell.expiresAtMillis != NEVER;
-            case "GT" -> cell.expiresAtMillis != NEVER && at > cell.expiresAtMillis;
-            default -> cell.expiresAtMillis == NEVER || at < cell.expiresAtMillis;
+            case "NX" -> entry.expiresAtMillis == NO_EXPIRY;
+            case "XX" -> entry.expiresAtMillis != NO_EXPIRY;
+            case "GT" -> entry.expiresAtMillis != NO_EXPIRY && at > entry.expiresAtMillis;
+            default -> entry.expiresAtMillis == NO_EXPIRY || at < entry.expiresAtMillis;
           };
       if (!ok) {
         return 0L;
       }
     }
     if (at <= call.nowMillis()) {
-      cells.remove(call.name(words[1]));
+      entries.remove(call.name(words[1]));
     } else {
-      cell.expiresAtMillis = at;
+      entry.expiresAtMillis = at;
     }
     return 1L;
   }
 
   private static Object persist(RedisKeyspace space, Call call, byte[][] words) {
-    Cell cell = space.find(call, words[1]);
-    if (cell == null || cell.expiresAtMillis == NEVER) {
+    Entry entry = space.find(call, words[1]);
+    if (entry == null || entry.expiresAtMillis == NO_EXPIRY) {
       return 0L;
     }
-    cell.expiresAtMillis = NEVER;
+    entry.expiresAtMillis = NO_EXPIRY;
     return 1L;
   }
 
   private byte @Nullable [] string(Call call, byte[] key) {
-    Cell cell = find(call, key);
-    if (cell == null) {
+    Entry entry = find(call, key);
+    if (entry == null) {
       return null;
     }
-    if (cell.value instanceof byte[] bytes) {
+    if (entry.value instanceof byte[] bytes) {
       return bytes;
     }
     throw error(WRONG_TYPE);
@@ -497,8 +496,8 @@ final class RedisKeyspace {
   private static Object mget(RedisKeyspace space, Call call, byte[][] words) {
     List<@Nullable Object> all = list();
     for (int i = 1; i < words.length; i++) {
-      Cell cell = space.find(call, words[i]);
-      all.add(cell != null && cell.value instanceof byte[] bytes ? bytes : null);
+      Entry entry = space.find(call, words[i]);
+      all.add(entry != null && entry.value instanceof byte[] bytes ? bytes : null);
     }
     return all;
   }
@@ -528,7 +527,7 @@ final class RedisKeyspace {
     boolean onlyOld = false;
     boolean keepTtl = false;
     boolean get = false;
-    long expiresAt = NEVER;
+    long expiresAt = NO_EXPIRY;
     for (int i = 3; i < words.length; i++) {
       String option = ascii(words[i]).toUpperCase(Locale.ROOT);
       switch (option) {
@@ -537,25 +536,25 @@ final class RedisKeyspace {
         case "KEEPTTL" -> keepTtl = true;
         case "GET" -> get = true;
         case "EX", "PX", "EXAT", "PXAT" -> {
-          if (++i == words.length || expiresAt != NEVER) {
-            throw error(SYNTAX);
+          if (++i == words.length || expiresAt != NO_EXPIRY) {
+            throw error(SYNTAX_ERROR);
           }
           expiresAt = expiry(call, option, integer(words[i]));
         }
-        default -> throw error(SYNTAX);
+        default -> throw error(SYNTAX_ERROR);
       }
     }
-    if ((onlyNew && onlyOld) || (keepTtl && expiresAt != NEVER)) {
-      throw error(SYNTAX);
+    if ((onlyNew && onlyOld) || (keepTtl && expiresAt != NO_EXPIRY)) {
+      throw error(SYNTAX_ERROR);
     }
     byte[] before = get ? space.string(call, words[1]) : null;
-    Cell old = space.find(call, words[1]);
+    Entry old = space.find(call, words[1]);
     if ((onlyNew && old != null) || (onlyOld && old == null)) {
       return before;
     }
-    Cell cell = new Cell(words[2].clone());
-    cell.expiresAtMillis = keepTtl && old != null ? old.expiresAtMillis : expiresAt;
-    space.cells.put(call.name(words[1]), cell);
+    Entry entry = new Entry(words[2].clone());
+    entry.expiresAtMillis = keepTtl && old != null ? old.expiresAtMillis : expiresAt;
+    space.entries.put(call.name(words[1]), entry);
     return get ? before : "OK";
   }
 
@@ -582,7 +581,7 @@ final class RedisKeyspace {
     if (piece.length == 0) {
       return value == null ? 0L : (long) value.length;
     }
-    if (offset + piece.length > STRING_BYTES_MAX) {
+    if (offset + piece.length > MAX_STRING_BYTES) {
       throw error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
     }
     int length = (int) offset + piece.length;
@@ -615,11 +614,11 @@ final class RedisKeyspace {
   }
 
   private void replace(Call call, byte[] key, byte[] value) {
-    Cell cell = find(call, key);
-    if (cell == null) {
-      cells.put(call.name(key), new Cell(value));
+    Entry entry = find(call, key);
+    if (entry == null) {
+      entries.put(call.name(key), new Entry(value));
     } else {
-      cell.value = value;
+      entry.value = value;
     }
   }
 
@@ -667,7 +666,7 @@ final class RedisKeyspace {
     Map<StoreKey, byte[]> hash = space.hash(call, words[1]);
     if (hash == null) {
       hash = new LinkedHashMap<>();
-      space.cells.put(call.name(words[1]), new Cell(hash));
+      space.entries.put(call.name(words[1]), new Entry(hash));
     }
     long added = 0;
     for (int i = 2; i < words.length; i += 2) {
@@ -696,7 +695,7 @@ final class RedisKeyspace {
     }
     if (hash == null) {
       hash = new LinkedHashMap<>();
-      space.cells.put(call.name(words[1]), new Cell(hash));
+      space.entries.put(call.name(words[1]), new Entry(hash));
     }
     hash.put(StoreKey.of(words[2]), ascii(Long.toString(result)));
     return result;
@@ -712,57 +711,57 @@ final class RedisKeyspace {
       removed += hash.remove(StoreKey.of(words[i])) == null ? 0 : 1;
     }
     if (hash.isEmpty()) {
-      space.cells.remove(call.name(words[1]));
+      space.entries.remove(call.name(words[1]));
     }
     return removed;
   }
 
   private static Object rpush(RedisKeyspace space, Call call, byte[][] words) {
-    Cell cell = space.find(call, words[1]);
-    if (cell == null) {
-      cell = new Cell(List.of());
-      space.cells.put(call.name(words[1]), cell);
+    Entry entry = space.find(call, words[1]);
+    if (entry == null) {
+      entry = new Entry(List.of());
+      space.entries.put(call.name(words[1]), entry);
     }
-    if (!(cell.value instanceof List<?> old)) {
+    if (!(entry.value instanceof List<?> old)) {
       throw error(WRONG_TYPE);
     }
     List<Object> all = new ArrayList<>(old);
     for (int i = 2; i < words.length; i++) {
       all.add(words[i].clone());
     }
-    cell.value = all;
+    entry.value = all;
     return (long) all.size();
   }
 
   private @Nullable Map<StoreKey, byte[]> hash(Call call, byte[] key) {
-    Cell cell = find(call, key);
-    if (cell == null) {
+    Entry entry = find(call, key);
+    if (entry == null) {
       return null;
     }
-    if (!(cell.value instanceof Map)) {
+    if (!(entry.value instanceof Map)) {
       throw error(WRONG_TYPE);
     }
-    return hash(cell);
+    return hash(entry);
   }
 
   // The only maps that are stored are hashes of this type.
   @SuppressWarnings("unchecked")
-  private static Map<StoreKey, byte[]> hash(Cell cell) {
-    return (Map<StoreKey, byte[]>) cell.value;
+  private static Map<StoreKey, byte[]> hash(Entry entry) {
+    return (Map<StoreKey, byte[]>) entry.value;
   }
 
-  private @Nullable Cell find(Call call, byte[] key) {
+  private @Nullable Entry find(Call call, byte[] key) {
     return find(call.nowMillis(), call.name(key));
   }
 
-  private @Nullable Cell find(long nowMillis, StoreKey key) {
-    Cell cell = cells.get(key);
+  private @Nullable Entry find(long nowMillis, StoreKey key) {
+    Entry entry = entries.get(key);
     // As in Redis, a key still exists in the millisecond of its expiry, with a PTTL of 0.
-    if (cell != null && cell.expiresAtMillis != NEVER && nowMillis > cell.expiresAtMillis) {
-      cells.remove(key);
+    if (entry != null && entry.expiresAtMillis != NO_EXPIRY && nowMillis > entry.expiresAtMillis) {
+      entries.remove(key);
       return null;
     }
-    return cell;
+    return entry;
   }
 
   /** Parses as strictly as Redis: no blanks, no plus, no leading zeros. */

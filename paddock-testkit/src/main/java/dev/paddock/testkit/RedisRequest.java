@@ -44,7 +44,7 @@ public record RedisRequest(
   }
 
   /** Returns a copy of this request with the given script source. */
-  RedisRequest running(@Nullable String text) {
+  RedisRequest withScript(@Nullable String text) {
     return new RedisRequest(number, client, name, text, keys, args);
   }
 }

@@ -58,20 +58,20 @@ public final class RedisServerProcess implements AutoCloseable {
   public static final String PROPERTY = "PADDOCK_REDIS_SERVER";
 
   private static final String BUNDLED = "bundled";
-  private static final int STARTS_MAX = 5;
-  private static final Duration REPLY_MAX = Duration.ofSeconds(30);
-  private static final long READY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+  private static final int MAX_START_ATTEMPTS = 5;
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
+  private static final long READY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final long READY_POLL_MILLIS = 20;
-  private static final long STOP_SECONDS_MAX = 10;
-  private static final ReentrantLock EXTRACTING = new ReentrantLock();
-  private static @Nullable Path extracted;
+  private static final long STOP_TIMEOUT_SECONDS = 10;
+  private static final ReentrantLock EXTRACTION_LOCK = new ReentrantLock();
+  private static @Nullable Path extractedBinary;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final List<String> program;
   private final List<String> settings;
   private final @Nullable String sentinelConfiguration;
   private final Path folder;
-  private final Thread reaper;
+  private final Thread shutdownHook;
   private int port;
   private @Nullable Process process;
   private @Nullable RedisCommands console;
@@ -87,7 +87,7 @@ public final class RedisServerProcess implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    this.reaper = new Thread(this::reap, "paddock-redis-reaper");
+    this.shutdownHook = new Thread(this::killAndCleanUp, "paddock-redis-reaper");
   }
 
   /**
@@ -97,7 +97,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * @throws IllegalStateException if it fails to start; the message includes its log
    */
   public static RedisServerProcess start(String... settings) {
-    return start(chosen(), settings);
+    return start(configuredBinary(), settings);
   }
 
   /**
@@ -138,7 +138,7 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   private static RedisServerProcess launch(RedisServerProcess server, IntSupplier ports) {
-    Runtime.getRuntime().addShutdownHook(server.reaper);
+    Runtime.getRuntime().addShutdownHook(server.shutdownHook);
     try {
       server.launchOnFreePort(ports);
       return server;
@@ -171,12 +171,12 @@ public final class RedisServerProcess implements AutoCloseable {
    *     extracted
    */
   public static Path bundled() {
-    EXTRACTING.lock();
+    EXTRACTION_LOCK.lock();
     try {
-      if (extracted == null) {
-        extracted = RedisExecProvider.defaultProvider().get().toPath();
+      if (extractedBinary == null) {
+        extractedBinary = RedisExecProvider.defaultProvider().get().toPath();
       }
-      return extracted;
+      return extractedBinary;
     } catch (IllegalArgumentException | OsDetectionException e) {
       throw new IllegalStateException(
           "no bundled redis-server for this machine; set " + PROPERTY + " to the path of one", e);
@@ -189,12 +189,12 @@ public final class RedisServerProcess implements AutoCloseable {
               + " to the path of a redis-server",
           e);
     } finally {
-      EXTRACTING.unlock();
+      EXTRACTION_LOCK.unlock();
     }
   }
 
   /** Returns the server binary that {@link #PROPERTY} selects. */
-  static Path chosen() {
+  static Path configuredBinary() {
     String property = System.getProperty(PROPERTY);
     String choice = property == null ? System.getenv(PROPERTY) : property;
     return choice == null || choice.isEmpty() || choice.equals(BUNDLED)
@@ -261,7 +261,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * @throws StoreException if the server can't be reached
    */
   public RedisCommands connect() {
-    return RedisCommands.connect(port(), REPLY_MAX);
+    return RedisCommands.connect(port(), REPLY_TIMEOUT);
   }
 
   /**
@@ -275,7 +275,7 @@ public final class RedisServerProcess implements AutoCloseable {
     Path state = Paths.get("/proc", Long.toString(pid()), "stat");
     long start = System.nanoTime();
     while (Files.exists(state) && !isStopped(state)) {
-      if (System.nanoTime() - start > READY_NANOS_MAX) {
+      if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
         throw new IllegalStateException("process " + pid() + " did not pause");
       }
       pauseBriefly();
@@ -302,7 +302,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * running.
    */
   public void kill() {
-    end(false);
+    terminate(false);
   }
 
   /**
@@ -310,7 +310,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * It does nothing if the process is not running.
    */
   public void stop() {
-    end(true);
+    terminate(true);
   }
 
   /**
@@ -327,7 +327,7 @@ public final class RedisServerProcess implements AutoCloseable {
       }
       // Lingering connections may keep the port in use for a moment.
       for (int attempt = 1; !launch(port); attempt++) {
-        if (attempt == STARTS_MAX) {
+        if (attempt == MAX_START_ATTEMPTS) {
           throw failure("failed to restart on port " + port);
         }
       }
@@ -345,13 +345,13 @@ public final class RedisServerProcess implements AutoCloseable {
         return;
       }
       closed = true;
-      end(false);
+      terminate(false);
     } finally {
       lock.unlock();
     }
     deleteFolder();
     try {
-      Runtime.getRuntime().removeShutdownHook(reaper);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
       // The JVM is already shutting down, and the hook will find nothing to do.
       return;
@@ -361,7 +361,7 @@ public final class RedisServerProcess implements AutoCloseable {
   private void launchOnFreePort(IntSupplier ports) {
     lock.lock();
     try {
-      for (int attempt = 0; attempt < STARTS_MAX; attempt++) {
+      for (int attempt = 0; attempt < MAX_START_ATTEMPTS; attempt++) {
         port = ports.getAsInt();
         if (launch(port)) {
           return;
@@ -384,7 +384,7 @@ public final class RedisServerProcess implements AutoCloseable {
   /** Starts the process. Returns false if it exits, for example because the port was taken. */
   private boolean launch(int onPort) {
     List<String> command = new ArrayList<>(program);
-    command.addAll(sentinelConfiguration == null ? options(onPort) : sentinel(onPort));
+    command.addAll(sentinelConfiguration == null ? options(onPort) : sentinelArguments(onPort));
     Process started;
     try {
       started =
@@ -398,11 +398,11 @@ public final class RedisServerProcess implements AutoCloseable {
     process = started;
     long start = System.nanoTime();
     while (started.isAlive()) {
-      if (answers(onPort, started.pid())) {
+      if (isReady(onPort, started.pid())) {
         return true;
       }
-      if (System.nanoTime() - start > READY_NANOS_MAX) {
-        end(false);
+      if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
+        terminate(false);
         throw failure("started but does not respond");
       }
       pauseBriefly();
@@ -420,7 +420,7 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /** Returns a Sentinel's arguments. Keeps an existing config file, which holds its state. */
-  private List<String> sentinel(int onPort) {
+  private List<String> sentinelArguments(int onPort) {
     Path file = folder.resolve("sentinel-" + onPort + ".conf");
     try {
       if (!Files.exists(file)) {
@@ -436,8 +436,8 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   /** Returns whether the server responds, and is not another process on the same port. */
-  private static boolean answers(int port, long pid) {
-    try (RedisCommands probe = RedisCommands.connect(port, REPLY_MAX)) {
+  private static boolean isReady(int port, long pid) {
+    try (RedisCommands probe = RedisCommands.connect(port, REPLY_TIMEOUT)) {
       return probe.text("PING").equals("PONG")
           && probe.text("INFO", "server").contains("process_id:" + pid + "\r\n");
     } catch (RedisReplyException e) {
@@ -458,7 +458,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private void end(boolean inOrder) {
+  private void terminate(boolean gracefully) {
     lock.lock();
     try {
       if (console != null) {
@@ -469,9 +469,9 @@ public final class RedisServerProcess implements AutoCloseable {
       if (running == null || !running.isAlive()) {
         return;
       }
-      if (inOrder) {
+      if (gracefully) {
         // A paused process cannot handle SIGTERM. If SIGCONT fails, it has already exited.
-        send("CONT", running.pid());
+        trySignal("CONT", running.pid());
         running.destroy();
         if (waitFor(running)) {
           return;
@@ -488,7 +488,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private static boolean waitFor(Process ending) {
     boolean interrupted = false;
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_SECONDS_MAX);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STOP_TIMEOUT_SECONDS);
     try {
       while (true) {
         try {
@@ -507,12 +507,12 @@ public final class RedisServerProcess implements AutoCloseable {
 
   private void signal(String name) {
     long pid = pid();
-    if (!send(name, pid)) {
+    if (!trySignal(name, pid)) {
       throw new IllegalStateException("kill -" + name + " " + pid + " failed");
     }
   }
 
-  private static boolean send(String name, long pid) {
+  private static boolean trySignal(String name, long pid) {
     try {
       Process kill =
           new ProcessBuilder("kill", "-" + name, Long.toString(pid))
@@ -525,7 +525,7 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private void reap() {
+  private void killAndCleanUp() {
     Process running = process;
     if (running != null) {
       running.destroyForcibly();

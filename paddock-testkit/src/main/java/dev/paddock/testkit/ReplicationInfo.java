@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 
 /** The parsed reply to {@code INFO replication}. */
 record ReplicationInfo(boolean primary, boolean inSync, long offset, long replicasOnline) {
-  private static final Duration LIMIT = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   static ReplicationInfo of(RedisServerProcess server) {
     // Use a new connection, because a server may drop its clients when it becomes a replica.
@@ -36,6 +36,6 @@ record ReplicationInfo(boolean primary, boolean inSync, long offset, long replic
 
   /** Calls {@link Servers#await} with a timeout of one minute. */
   static void awaitUntil(String what, BooleanSupplier condition) {
-    Servers.await(LIMIT, what, condition);
+    Servers.await(TIMEOUT, what, condition);
   }
 }

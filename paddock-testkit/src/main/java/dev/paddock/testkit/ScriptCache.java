@@ -22,7 +22,7 @@ import org.luaj.vm2.Prototype;
  * instance, and the static methods are thread-safe.
  */
 final class ScriptCache {
-  private static final int COMPILED_MAX = 1000;
+  private static final int MAX_COMPILED = 1000;
 
   /** Shared by all servers, so that each script is compiled only once. */
   private static final Map<ScriptBytes, Script> COMPILED = new ConcurrentHashMap<>();
@@ -85,7 +85,7 @@ final class ScriptCache {
     if (known == null) {
       byte[] own = script.clone();
       known = new Script(own);
-      if (COMPILED.size() >= COMPILED_MAX) {
+      if (COMPILED.size() >= MAX_COMPILED) {
         COMPILED.clear();
       }
       COMPILED.put(new ScriptBytes(own), known);

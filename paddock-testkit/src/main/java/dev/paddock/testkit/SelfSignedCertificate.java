@@ -27,7 +27,7 @@ public final class SelfSignedCertificate {
   public static final String STORE_PASSWORD = "changeit";
 
   private static final String ALIAS = "redis";
-  private static final long KEYTOOL_SECONDS_MAX = 60;
+  private static final long KEYTOOL_TIMEOUT_SECONDS = 60;
   private static final int PEM_COLUMNS = 64;
 
   private final Path folder;
@@ -52,8 +52,8 @@ public final class SelfSignedCertificate {
         keys.load(in, STORE_PASSWORD.toCharArray());
       }
       byte[] key = keys.getKey(ALIAS, STORE_PASSWORD.toCharArray()).getEncoded();
-      pem(made.key(), "PRIVATE KEY", key);
-      pem(made.certificate(), "CERTIFICATE", keys.getCertificate(ALIAS).getEncoded());
+      writePem(made.key(), "PRIVATE KEY", key);
+      writePem(made.certificate(), "CERTIFICATE", keys.getCertificate(ALIAS).getEncoded());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (GeneralSecurityException e) {
@@ -63,7 +63,7 @@ public final class SelfSignedCertificate {
   }
 
   private void generate() throws IOException {
-    Path said = folder.resolve("keytool.log");
+    Path log = folder.resolve("keytool.log");
     Process keytool =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
@@ -87,11 +87,11 @@ public final class SelfSignedCertificate {
                 "-storepass",
                 STORE_PASSWORD)
             .redirectErrorStream(true)
-            .redirectOutput(said.toFile())
+            .redirectOutput(log.toFile())
             .start();
     try {
-      if (!keytool.waitFor(KEYTOOL_SECONDS_MAX, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
-        throw new IllegalStateException("keytool failed: " + Files.readString(said, UTF_8));
+      if (!keytool.waitFor(KEYTOOL_TIMEOUT_SECONDS, TimeUnit.SECONDS) || keytool.exitValue() != 0) {
+        throw new IllegalStateException("keytool failed: " + Files.readString(log, UTF_8));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -101,7 +101,7 @@ public final class SelfSignedCertificate {
     }
   }
 
-  private static void pem(Path file, String type, byte[] der) throws IOException {
+  private static void writePem(Path file, String type, byte[] der) throws IOException {
     String body = Base64.getMimeEncoder(PEM_COLUMNS, new byte[] {'\n'}).encodeToString(der);
     Files.writeString(
         file, "-----BEGIN " + type + "-----\n" + body + "\n-----END " + type + "-----\n", UTF_8);

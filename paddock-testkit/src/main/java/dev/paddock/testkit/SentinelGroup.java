@@ -43,7 +43,7 @@ public final class SentinelGroup implements AutoCloseable {
 
   private final List<RedisServerProcess> servers = new ArrayList<>();
   private final List<RedisServerProcess> sentinels = new ArrayList<>();
-  private @Nullable PrimaryWithReplicas started;
+  private @Nullable PrimaryWithReplicas dataServers;
 
   private SentinelGroup() {}
 
@@ -55,7 +55,7 @@ public final class SentinelGroup implements AutoCloseable {
    * @throws IllegalStateException if a process fails to start or discovery times out
    */
   public static SentinelGroup start(String... settings) {
-    return start(DOWN_AFTER, List.of(RedisServerProcess.chosen().toString()), settings);
+    return start(DOWN_AFTER, List.of(RedisServerProcess.configuredBinary().toString()), settings);
   }
 
   /**
@@ -65,7 +65,7 @@ public final class SentinelGroup implements AutoCloseable {
    *     ms. Use a minute to pause a primary without causing a failover.
    */
   public static SentinelGroup start(Duration downAfter, String... settings) {
-    return start(downAfter, List.of(RedisServerProcess.chosen().toString()), settings);
+    return start(downAfter, List.of(RedisServerProcess.configuredBinary().toString()), settings);
   }
 
   /**
@@ -78,7 +78,7 @@ public final class SentinelGroup implements AutoCloseable {
     SentinelGroup group = new SentinelGroup();
     try {
       PrimaryWithReplicas data = PrimaryWithReplicas.start(command, REPLICAS, settings);
-      group.started = data;
+      group.dataServers = data;
       group.servers.add(data.primary());
       group.servers.addAll(data.replicas());
       String configuration =
@@ -241,8 +241,8 @@ public final class SentinelGroup implements AutoCloseable {
   @Override
   public void close() {
     sentinels.forEach(RedisServerProcess::close);
-    if (started != null) {
-      started.close();
+    if (dataServers != null) {
+      dataServers.close();
     }
   }
 }

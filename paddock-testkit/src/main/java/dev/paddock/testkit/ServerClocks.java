@@ -95,7 +95,7 @@ public final class ServerClocks {
       exec "$@"
       """;
 
-  private static final long COMPILE_SECONDS_MAX = 60;
+  private static final long COMPILE_TIMEOUT_SECONDS = 60;
 
   private final Path folder;
   private final Path wrapper;
@@ -130,13 +130,13 @@ public final class ServerClocks {
               .redirectErrorStream(true)
               .redirectOutput(ProcessBuilder.Redirect.DISCARD)
               .start();
-      if (!gcc.waitFor(COMPILE_SECONDS_MAX, TimeUnit.SECONDS) || gcc.exitValue() != 0) {
+      if (!gcc.waitFor(COMPILE_TIMEOUT_SECONDS, TimeUnit.SECONDS) || gcc.exitValue() != 0) {
         gcc.destroyForcibly();
         throw new IllegalStateException(
             "gcc can't compile the library that moves a server's clock");
       }
       Path wrapper =
-          script(folder.resolve("wrapper"), WRAPPER.replace("FOLDER", folder.toString()));
+          writeScript(folder.resolve("wrapper"), WRAPPER.replace("FOLDER", folder.toString()));
       return new ServerClocks(folder, wrapper);
     } catch (IOException e) {
       throw new IllegalStateException(
@@ -147,7 +147,7 @@ public final class ServerClocks {
     }
   }
 
-  private static Path script(Path file, String text) throws IOException {
+  private static Path writeScript(Path file, String text) throws IOException {
     Files.writeString(file, text, UTF_8);
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
@@ -168,7 +168,7 @@ public final class ServerClocks {
    */
   public Path program(Path server) {
     try {
-      return script(
+      return writeScript(
           folder.resolve("server"), "#!/bin/sh\nexec '" + wrapper + "' '" + server + "' \"$@\"\n");
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -35,10 +35,10 @@ public enum ServerRelease {
   /** Valkey 8. */
   VALKEY_8("valkey_version:8.");
 
-  private final String inInfo;
+  private final String versionInInfo;
 
-  ServerRelease(String inInfo) {
-    this.inInfo = inInfo;
+  ServerRelease(String versionInInfo) {
+    this.versionInInfo = versionInInfo;
   }
 
   /** Returns whether this version supports sharded pub/sub, which Redis added in 7.0. */
@@ -67,9 +67,9 @@ public enum ServerRelease {
     command.add(program().toString());
     RedisServerProcess server = RedisServerProcess.start(command, settings);
     String info = server.console().text("INFO", "server");
-    if (!info.contains(inInfo)) {
+    if (!info.contains(versionInInfo)) {
       server.close();
-      throw new IllegalStateException("not " + inInfo + ": " + info);
+      throw new IllegalStateException("not " + versionInInfo + ": " + info);
     }
     return server;
   }
@@ -77,14 +77,14 @@ public enum ServerRelease {
   private Path program() {
     return switch (this) {
       case REDIS_7_0 -> RedisServerProcess.bundled();
-      case REDIS_6_2 -> unpacked();
-      case REDIS_8 -> brought("redis-8");
-      case VALKEY_8 -> brought("valkey-8");
+      case REDIS_6_2 -> findRedis62();
+      case REDIS_8 -> findInstalled("redis-8");
+      case VALKEY_8 -> findInstalled("valkey-8");
     };
   }
 
   /** Finds Redis 6.2, which the build unpacks from a jar that must stay off the class path. */
-  private static Path unpacked() {
+  private static Path findRedis62() {
     String os =
         System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("mac") ? "darwin" : "linux";
     String arch = System.getProperty("os.arch").equals("aarch64") ? "arm64" : "amd64";
@@ -109,7 +109,7 @@ public enum ServerRelease {
   }
 
   /** Finds a server that was installed separately, or skips the test if it is missing. */
-  private static Path brought(String name) {
+  private static Path findInstalled(String name) {
     String folder = System.getenv("PADDOCK_SERVERS");
     Path file = Path.of(folder == null ? "target/servers" : folder, name).toAbsolutePath();
     return Files.isExecutable(file)

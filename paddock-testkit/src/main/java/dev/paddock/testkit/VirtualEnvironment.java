@@ -52,9 +52,9 @@ public final class VirtualEnvironment implements Environment {
   private static final long WALL_START_MILLIS = 1_767_225_600_000L;
 
   /** The number of steps without time passing after which the work counts as an endless loop. */
-  private static final int STEPS_WITHOUT_TIME_MAX = 1_000_000;
+  private static final int MAX_STEPS_PER_INSTANT = 1_000_000;
 
-  private static final int LISTED_MAX = 20;
+  private static final int MAX_LISTED_TIMERS = 20;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final long seed;
@@ -66,7 +66,7 @@ public final class VirtualEnvironment implements Environment {
   // The following fields are guarded by the lock.
   private final SplittableRandom random;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-  private final TreeSet<Scheduled> timers = new TreeSet<>();
+  private final TreeSet<PendingTimer> timers = new TreeSet<>();
   private long elapsedNanos;
   private long wallOffsetMillis;
   private long timerCount;
@@ -150,7 +150,7 @@ public final class VirtualEnvironment implements Environment {
     lock.lock();
     try {
       long due = elapsedNanos + Math.max(0, delayNanos);
-      Scheduled timer = new Scheduled(due < 0 ? Long.MAX_VALUE : due, timerCount++, task);
+      PendingTimer timer = new PendingTimer(due < 0 ? Long.MAX_VALUE : due, timerCount++, task);
       timers.add(timer);
       submitted.signalAll();
       return () -> cancel(timer);
@@ -159,7 +159,7 @@ public final class VirtualEnvironment implements Environment {
     }
   }
 
-  private void cancel(Scheduled timer) {
+  private void cancel(PendingTimer timer) {
     lock.lock();
     try {
       timers.remove(timer);
@@ -367,7 +367,7 @@ public final class VirtualEnvironment implements Environment {
 
   /** Runs ready work until none is left or the condition holds, and returns whether it holds. */
   private boolean drain(BooleanSupplier condition) {
-    for (int steps = 0; steps < STEPS_WITHOUT_TIME_MAX; steps++) {
+    for (int steps = 0; steps < MAX_STEPS_PER_INSTANT; steps++) {
       if (condition.getAsBoolean()) {
         return true;
       }
@@ -378,7 +378,7 @@ public final class VirtualEnvironment implements Environment {
       next.run();
     }
     throw new AssertionError(
-        STEPS_WITHOUT_TIME_MAX + " steps without time passing; probably an endless loop: " + this);
+        MAX_STEPS_PER_INSTANT + " steps without time passing; probably an endless loop: " + this);
   }
 
   private @Nullable Runnable pollReady() {
@@ -426,8 +426,8 @@ public final class VirtualEnvironment implements Environment {
     lock.lock();
     try {
       List<String> waiting = new ArrayList<>();
-      for (Scheduled timer : timers) {
-        if (waiting.size() == LISTED_MAX) {
+      for (PendingTimer timer : timers) {
+        if (waiting.size() == MAX_LISTED_TIMERS) {
           waiting.add("...");
           break;
         }
@@ -450,17 +450,17 @@ public final class VirtualEnvironment implements Environment {
   }
 
   /** A pending timer. Timers are ordered by due time, and then by when they were scheduled. */
-  private record Scheduled(long dueNanos, long number, Runnable task)
-      implements Comparable<Scheduled> {
+  private record PendingTimer(long dueNanos, long number, Runnable task)
+      implements Comparable<PendingTimer> {
     @Override
-    public int compareTo(Scheduled other) {
+    public int compareTo(PendingTimer other) {
       int byTime = Long.compare(dueNanos, other.dueNanos);
       return byTime != 0 ? byTime : Long.compare(number, other.number);
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof Scheduled that && number == that.number;
+      return other instanceof PendingTimer that && number == that.number;
     }
 
     @Override

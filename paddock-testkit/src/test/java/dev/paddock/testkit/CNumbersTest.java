@@ -48,7 +48,7 @@ final class CNumbersTest {
     "-5, -5"
   })
   void argument_number_hasSeventeenDigits(double number, String text) {
-    assertThat(CNumbers.argument(number)).isEqualTo(text);
+    assertThat(CNumbers.formatArgument(number)).isEqualTo(text);
   }
 
   @ParameterizedTest

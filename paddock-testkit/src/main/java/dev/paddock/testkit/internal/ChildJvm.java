@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class ChildJvm {
-  private static final long FAREWELL_SECONDS = 5;
+  private static final long EXIT_TIMEOUT_SECONDS = 5;
 
   /** Receives the standard output of a process, on one thread. */
   public interface Listener {
@@ -108,13 +108,13 @@ public final class ChildJvm {
 
   private void copyErrors(PrintStream target, BooleanSupplier stop) {
     try (BufferedReader reader = process.errorReader(UTF_8)) {
-      boolean goesOn = false;
+      boolean inBurst = false;
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        if (!goesOn && stop.getAsBoolean()) {
+        if (!inBurst && stop.getAsBoolean()) {
           return;
         }
         target.println(line);
-        goesOn = reader.ready();
+        inBurst = reader.ready();
       }
     } catch (IOException e) {
       if (!expectedToEnd.get()) {
@@ -175,12 +175,12 @@ public final class ChildJvm {
   }
 
   /** Asks the process to exit, by sending a last line and closing its input. */
-  public void sayGoodbye(String farewell) {
+  public void sayGoodbye(String lastLine) {
     expectedToEnd.set(true);
     try {
       resume();
       if (process.isAlive()) {
-        say(farewell);
+        say(lastLine);
         input.close();
       }
     } catch (IOException e) {
@@ -194,7 +194,7 @@ public final class ChildJvm {
   /** Waits for the process to exit, and kills it after five seconds. */
   public void awaitEnd() {
     try {
-      if (!process.waitFor(FAREWELL_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly().waitFor();
       }
     } catch (InterruptedException e) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class DatabaseProcess {
-  private static final long LIMIT_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
   private static final String USER = System.getProperty("user.name");
 
   private final Path folder = Files.createTempDirectory("paddock-database");
@@ -52,8 +52,9 @@ public final class DatabaseProcess {
     String program = find("mariadbd", advice);
     DatabaseProcess server = new DatabaseProcess();
     server.run(
-        server.innoDb(installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
-    server.serve(server.innoDbServer(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
+        server.baseCommand(
+            installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
+    server.serve(server.serverCommand(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
     return server;
   }
 
@@ -69,9 +70,9 @@ public final class DatabaseProcess {
     }
     String unsynced = "--innodb-flush-method=nosync";
     DatabaseProcess server = new DatabaseProcess();
-    server.run(server.innoDb(program, "--initialize-insecure", unsynced));
+    server.run(server.baseCommand(program, "--initialize-insecure", unsynced));
     server.serve(
-        server.innoDbServer(
+        server.serverCommand(
             program, unsynced, "--mysqlx=OFF", "--skip-log-bin", "--performance-schema=OFF"),
         "jdbc:mysql://127.0.0.1:%d/shop?user=root&createDatabaseIfNotExist=true&sslMode=DISABLED");
     return server;
@@ -122,7 +123,7 @@ public final class DatabaseProcess {
         .orElseGet(() -> abort(program + " is not on the PATH: " + advice));
   }
 
-  private List<String> innoDb(String program, String... options) {
+  private List<String> baseCommand(String program, String... options) {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -131,8 +132,8 @@ public final class DatabaseProcess {
     return command;
   }
 
-  private List<String> innoDbServer(String program, String... options) {
-    List<String> command = innoDb(program, options);
+  private List<String> serverCommand(String program, String... options) {
+    List<String> command = baseCommand(program, options);
     command.addAll(
         List.of(
             "--port=" + port,
@@ -154,8 +155,8 @@ public final class DatabaseProcess {
 
   private void run(List<String> command) throws IOException, InterruptedException {
     launch(command);
-    if (!process().waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process().exitValue() != 0) {
-      throw failed(command, null);
+    if (!process().waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process().exitValue() != 0) {
+      throw startupFailure(command, null);
     }
   }
 
@@ -163,14 +164,14 @@ public final class DatabaseProcess {
       throws IOException, InterruptedException {
     url = urlFormat.replace("%d", Integer.toString(port));
     launch(command);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
     while (true) {
       try {
         DriverManager.getConnection(url).close();
         return;
       } catch (SQLException e) {
         if (process().waitFor(100, TimeUnit.MILLISECONDS) || System.nanoTime() - deadline > 0) {
-          throw failed(command, e);
+          throw startupFailure(command, e);
         }
       }
     }
@@ -180,7 +181,7 @@ public final class DatabaseProcess {
     return requireNonNull(process);
   }
 
-  private IllegalStateException failed(List<String> command, @Nullable Throwable cause)
+  private IllegalStateException startupFailure(List<String> command, @Nullable Throwable cause)
       throws IOException, InterruptedException {
     String log = Files.readString(folder.resolve("log"));
     stop();

@@ -44,7 +44,9 @@ public final class ScheduledJob {
         warmUp(instances.get(i), "warm-up-" + i);
       }
       for (int round = 0; round < ROUNDS; round++) {
-        assertThat(runs(instances, threads, "job-" + round)).as("runs of job %d", round).isOne();
+        assertThat(countRuns(instances, threads, "job-" + round))
+            .as("runs of job %d", round)
+            .isOne();
       }
     } finally {
       threads.shutdownNow();
@@ -66,7 +68,7 @@ public final class ScheduledJob {
     }
   }
 
-  private static int runs(List<LeaseLock> instances, ExecutorService threads, String job)
+  private static int countRuns(List<LeaseLock> instances, ExecutorService threads, String job)
       throws Exception {
     CyclicBarrier tick = new CyclicBarrier(INSTANCES);
     CountDownLatch answered = new CountDownLatch(INSTANCES);
