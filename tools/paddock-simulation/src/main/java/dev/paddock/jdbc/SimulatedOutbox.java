@@ -20,7 +20,7 @@ public final class SimulatedOutbox {
   private final SimulatedOutboxTable table;
   private final OutboxRelay relay;
 
-  /** Uses the default poll interval. */
+  /** Creates an outbox whose relay polls at the default interval. */
   public SimulatedOutbox(
       SimulatedOutboxTable table,
       Paddock paddock,
@@ -55,7 +55,7 @@ public final class SimulatedOutbox {
         invalidations.stream().map(each -> relay.newRow(new OutboxMessage(each, null))).toList());
   }
 
-  /** Rolls back unless it is committed. */
+  /** An open transaction. Never calling {@link #commit} simulates a rollback. */
   public final class Transaction {
     private final List<OutboxRow> rows;
     private final long createdAt = relay.nowMillis();

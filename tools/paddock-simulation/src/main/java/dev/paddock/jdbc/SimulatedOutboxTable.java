@@ -63,7 +63,7 @@ public final class SimulatedOutboxTable implements OutboxStore {
         open.stream().mapToLong(OutboxRow::dueAt).max().orElse(0));
   }
 
-  /** Orders generations by due time, because their numbers do not follow the seed. */
+  /** Sorts Redis generations by due time, because their IDs do not depend on the seed. */
   @Override
   public List<OutboxRow> heads() throws SQLException {
     Set<Long> states = new HashSet<>();

@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * anything sent after it. Background commands take a moment to reach the connection, as they do on
  * a thread pool, so a caller's command can overtake them.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // Failures are passed on.
+@SuppressWarnings("FutureReturnValueIgnored") // Failures propagate to the caller.
 final class AppConnection extends RedisDeleter {
-  /** The sender of a command, in its first argument. */
+  /** Marks a command as the caller's own. The checks read the sender from the first argument. */
   static final String CALLER = "caller";
 
   static final String BACKGROUND = "background";
@@ -77,7 +77,7 @@ final class AppConnection extends RedisDeleter {
     return send(SET, bytes(key), bytes(sender), bytes(value), bytes("" + world.ttl.toMillis()));
   }
 
-  /** Evicts or clears as the application does by itself. */
+  /** Evicts a key or clears a pattern with the application's own commands. */
   CompletableFuture<?> remove(KeyRange range) {
     return range.isPattern()
         ? scan(CALLER, range, 0, new Sweep() {})
@@ -90,7 +90,7 @@ final class AppConnection extends RedisDeleter {
     return taken.thenCompose(ignored -> command.get());
   }
 
-  /** The checks follow a command's first key, and a value comes after its leases. */
+  /** Reverses the keys, because the checks observe only the first and the value's key is last. */
   @Override
   protected CompletionStage<?> del(byte[]... keys) {
     byte[][] reversed = new byte[keys.length][];
@@ -119,7 +119,7 @@ final class AppConnection extends RedisDeleter {
     return whole == null ? null : new Scope(whole, world.exclusivePrefix);
   }
 
-  /** The model has no SCAN, so this asks which of the possible keys exist. */
+  /** Simulates a SCAN in small batches, by checking which of the run's keys exist. */
   private CompletableFuture<?> scan(String sender, KeyRange pattern, int from, Sweep sweep) {
     Predicate<KeyRange> matcher = pattern.matcher();
     List<byte[]> keys =

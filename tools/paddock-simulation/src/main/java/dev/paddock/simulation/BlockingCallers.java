@@ -11,15 +11,15 @@ import java.lang.reflect.Proxy;
 import java.util.Set;
 
 /**
- * Presents callers to the engine as blocking ones, although a run has only one thread. Only such a
- * caller can use its connection for a load.
+ * Makes the engine treat callers as blocking, although a run has only one thread. Only a blocking
+ * caller can use its own database connection for a load.
  */
 final class BlockingCallers {
   private static final Set<String> CLAIMS = Set.of("claim", "claimInPlaceOf", "claimInProcess");
 
   private BlockingCallers() {}
 
-  /** Returns a view of the cache whose claims all say that they block. */
+  /** Returns a proxy of the cache that sets the blocking flag on every claim and permit request. */
   static Cache<?, ?> of(Cache<?, ?> cache) {
     Object coordinator =
         proxy(

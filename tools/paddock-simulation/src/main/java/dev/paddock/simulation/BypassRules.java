@@ -8,7 +8,7 @@ import static dev.paddock.simulation.TrafficHistory.SLACK;
 
 import dev.paddock.simulation.TrafficCall.Ending;
 
-/** When the callers of one key do not wait, and that their values are stored all the same (I27). */
+/** Checks that callers bypass the wait when they should, and that their values are stored (I27). */
 final class BypassRules {
   private final TrafficWorld world;
   private final TrafficHistory history;
@@ -39,14 +39,14 @@ final class BypassRules {
     }
   }
 
-  /** Behind a signal, an invalidated load writes its value and then deletes whatever is there. */
+  /** With signals, an invalidated load writes and then deletes the key, even a newer value. */
   private boolean mayBeUndone(TrafficCall load) {
     return world.shape.tenants
         && key.others(load, load.released - SLACK, load.released + SLACK)
             .anyMatch(other -> key.isInvalidated(other, load.released));
   }
 
-  /** A process whose own loads have just been in vain lets no new caller wait. */
+  /** Checks that a caller does not wait just after a veto or repeated failures in its process. */
   private void checkBypass(TrafficCall call) {
     TrafficCall before = null;
     TrafficCall cause = null;
@@ -83,7 +83,7 @@ final class BypassRules {
     }
   }
 
-  /** A value in Redis ends a bypass, even if it is another tenant's. */
+  /** Returns whether a value in Redis may have ended the bypass. Any tenant's value counts. */
   private boolean hasFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.loads() && other.answer != null)
@@ -91,7 +91,7 @@ final class BypassRules {
         .anyMatch(other -> other.isNear(call) || maySignalTo(other, call));
   }
 
-  /** A caller that finds a value after its miss signals that to the processes that are waiting. */
+  /** Returns whether a caller that found a value after its miss may have signalled this process. */
   private boolean maySignalTo(TrafficCall finder, TrafficCall call) {
     return world.shape.tenants
         && finder.missed != TrafficCall.NEVER

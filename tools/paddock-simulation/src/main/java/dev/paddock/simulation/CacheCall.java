@@ -45,7 +45,7 @@ final class CacheCall {
     return beganNanos;
   }
 
-  /** Whether a live process still waits for the answer. */
+  /** Returns whether the call is unanswered and its process is still alive. */
   boolean isPending() {
     return answers == 0 && !process.machine.isDead();
   }
@@ -71,9 +71,7 @@ final class CacheCall {
     return process.machine.nanoTime() - beganClock - (process.machine.frozenNanos() - beganFrozen);
   }
 
-  /**
-   * The oldest version that it may return. A process's own invalidations count in an outage too.
-   */
+  /** Returns the oldest acceptable version. In an outage, only the process's own writes count. */
   private long floor() {
     if (age != world.truth.age()) {
       return 0;
@@ -116,12 +114,9 @@ final class CacheCall {
     }
   }
 
-  /**
-   * Checks that a lookup that found nothing has not missed a fresh value, whose load began at that
-   * time.
-   */
+  /** Checks that an empty lookup did not overlook a fresh value with the given load start (I14). */
   void checkMiss(long loadStartMillis) {
-    // What was fresh when it was read may not be after a freeze.
+    // A value that was fresh when read may expire while the process is frozen.
     boolean frozen = process.machine.frozenNanos() > beganFrozen;
     if (!world.plan.has(Kind.SERVER_STEP)
         && !world.settings.tagged
@@ -136,7 +131,7 @@ final class CacheCall {
     }
   }
 
-  /** Each chunk waits for its own load, and for one before it that may hang. */
+  /** Checks a bulk call's duration. Each chunk may wait for a hung load and then for its own. */
   void checkBulkWait(int keys, CallOptions<String, String> options) {
     int chunks = (keys + world.config().maxBulkSize() - 1) / world.config().maxBulkSize();
     checkWait(
@@ -159,7 +154,7 @@ final class CacheCall {
   }
 
   private void checkWait(CallOptions<String, String> options, Duration cap) {
-    // A call that goes straight to its loader takes as long as that does.
+    // A call that skips the cache has no deadline: it takes as long as its loader.
     if (enabled && !options.isBypassed() && tookNanos() > cap.toNanos()) {
       world.violate(
           Invariant.I11,

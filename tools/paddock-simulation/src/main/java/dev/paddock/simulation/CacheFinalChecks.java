@@ -73,7 +73,7 @@ final class CacheFinalChecks {
     return world.config().leaseMeasured() ? world.config().leaseCap() : world.config().leaseTime();
   }
 
-  /** Once all is well an invalidation gets through, and each process sees what is true. */
+  /** Checks that an invalidation succeeds, and that every process then reads the current value. */
   private void checkServed() {
     operations.change();
     Truth.Begun begun = world.truth.begin();
@@ -100,7 +100,7 @@ final class CacheFinalChecks {
       return;
     }
     for (CacheProcess process : processes) {
-      // A lease of somebody who died, a cool-down and a hold-off may each last a while.
+      // Allow time for a dead holder's lease, a failure backoff and a hold-off to expire.
       long end =
           world.clockwork.now()
               + longestLease()
@@ -129,7 +129,7 @@ final class CacheFinalChecks {
   /** A waiter must find another process's value by polling if no notification arrives. */
   private void checkWithoutHints() {
     world.network.dropHints();
-    // Past the hold-off of the invalidation before.
+    // Wait until the previous invalidation's hold-off and the cached value have expired.
     world.within(
         world.config().holdOff().plus(world.config().timeToLive()).plus(Duration.ofMillis(10)),
         () -> false);
@@ -148,7 +148,7 @@ final class CacheFinalChecks {
     }
   }
 
-  /** A refresh without options keeps the value's tags, and one that finds nothing removes it. */
+  /** Checks that a refresh keeps the value's tags, and removes the value if it loads null. */
   private void checkReloads() {
     world.within(Duration.ofSeconds(10), () -> false);
     Cache<String, String> cache = processes.get(0).opened();
@@ -171,7 +171,7 @@ final class CacheFinalChecks {
     }
   }
 
-  /** The first process's default options, with the tag if values have one. */
+  /** Returns the default call options, with the tag if this run uses tags. */
   private CallOptions<String, String> tagging() {
     CallOptions<String, String> options = processes.get(0).opened().options();
     return world.settings.tagged ? options.tags(TAG) : options;
@@ -189,7 +189,7 @@ final class CacheFinalChecks {
     if (world.runningLoads() > 0) {
       world.violate(Invariant.I12, world.runningLoads() + " loads at rest");
     }
-    // Who has tags or keeps values near listens all the time.
+    // With tags or a near cache, each process keeps one subscription open.
     if (world.server.redis.subscriptionCount()
         > (world.settings.tagged || world.config().nearMaximum() > 0 ? PROCESSES : 0)) {
       world.violate(

@@ -35,7 +35,7 @@ final class CacheLoaders {
     endless = world.plan.rate(Kind.LONG_LOAD) * 2;
   }
 
-  /** The number of loads in progress. */
+  /** Returns the number of loads in progress. */
   int running() {
     return machine.isDead() ? 0 : running;
   }
@@ -45,7 +45,7 @@ final class CacheLoaders {
     return running > 0 || lastLoadNanos >= nanos;
   }
 
-  /** Reads the source at some moment of the load, as a query does. */
+  /** Returns a loader that reads the source at a random moment during the load, as a query does. */
   AsyncLoader<String, String> loader(CallOptions<String, String> options) {
     return (key, context) -> {
       if (world.draws.rarely("LoadContext.releasePermit")) {
@@ -63,7 +63,7 @@ final class CacheLoaders {
     };
   }
 
-  /** As {@link #loader}, for all keys by one query. */
+  /** Like {@link #loader}, but loads all keys with one query. */
   AsyncBulkLoader<String, String> bulkLoader(CallOptions<String, String> options) {
     return (keys, context) ->
         load(

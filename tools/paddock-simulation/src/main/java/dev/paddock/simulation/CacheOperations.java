@@ -17,10 +17,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What applications do in a cache simulation. A {@link CacheCall} checks each answer. */
+/** Performs the cache operations of a plan. A {@link CacheCall} checks each result. */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class CacheOperations {
-  /** What bulk reads ask for besides: loaded and waited for, but not checked by themselves. */
+  /** Additional keys for bulk reads. They are loaded, but their values are not checked. */
   private static final List<String> OTHERS = List.of("l", "m", "n");
 
   private static final int MANY = 3;
@@ -164,7 +164,7 @@ final class CacheOperations {
         });
   }
 
-  /** As an application clears or evicts: the lease records first, and the values a while later. */
+  /** Evicts as an application does: deletes the lease record, and the value after a pause. */
   private void clearAdopted(Truth.Begun begun, long pauseNanos) {
     if (!server.revokeAdoptedLease()) {
       return;
@@ -213,7 +213,7 @@ final class CacheOperations {
         .whenComplete((value, error) -> call.checkWait(options));
   }
 
-  /** Some of the keys in some order, and the one that is checked among them. */
+  /** Reads the checked key together with one to three others, in varying order. */
   private void getAll(CacheProcess process, int amount, CallOptions<String, String> drawn) {
     Cache<String, String> cache = process.opened();
     List<String> keys = new ArrayList<>(OTHERS.subList(0, 1 + amount % OTHERS.size()));
@@ -275,7 +275,7 @@ final class CacheOperations {
                       && process.putFailedSince(call.beganNanos()))) {
                 process.returned(begun, false);
               } else {
-                // Whether it has happened, and when it will, is open; not for long, it is dated.
+                // The put may still reach Redis, but only until its deadline.
                 world.clockwork.after(
                     Duration.ofSeconds(4).toNanos(), () -> truth.forgetPut(begun));
               }

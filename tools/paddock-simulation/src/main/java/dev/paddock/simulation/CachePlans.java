@@ -92,7 +92,7 @@ final class CachePlans {
     Kind.LONG_LOAD
   };
 
-  /** A barrier of a server whose clock is set back is below what was loaded before; documented. */
+  /** Omits server clock jumps, because tag invalidation is documented not to survive them. */
   static final Kind[] TAG_FAULTS =
       Stream.of(FAULTS).filter(kind -> kind != Kind.SERVER_STEP).toArray(Kind[]::new);
 

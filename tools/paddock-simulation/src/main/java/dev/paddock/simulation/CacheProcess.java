@@ -41,15 +41,15 @@ final class CacheProcess {
   private @Nullable Cache<String, String> cache;
   private int leasedLoads;
 
-  /** When the store last failed a call: such a call shares what a load without the store brings. */
+  /** When a read from Redis last failed. Such a call may miss other processes' invalidations. */
   private long storeFailedNanos = -1;
 
-  /** The oldest version that its reads may return, while {@link Truth#age} is {@code floorAge}. */
+  /** The oldest version that this process may read. A rollback of Redis resets it. */
   private long floor;
 
   private long floorAge;
 
-  /** The moment at which it last queued an invalidation. */
+  /** The logical time at which this process last queued an invalidation. */
   private long queuedMoment;
 
   /** When a PUT last failed, which {@code returnWhenQueued} hides from the caller. */
@@ -58,10 +58,10 @@ final class CacheProcess {
   /** The server's time when the replay queue last had no room for the key; 0 if never. */
   private long droppedMillis;
 
-  /** Whether a read has since queued the key again, as it does for an adopted value. */
+  /** Whether a read has queued the dropped invalidation again, as happens for adopted values. */
   private boolean requeued;
 
-  /** When that invalidation was replayed. */
+  /** When the requeued invalidation was replayed. */
   private long replayedNanos;
 
   CacheProcess(CacheWorld world, int slot, Environment wires) {
@@ -164,7 +164,7 @@ final class CacheProcess {
     }
   }
 
-  /** How many loads of the observed key it has started under a lease. */
+  /** Returns how many loads of the checked key this process has started under a lease. */
   int leasedLoads() {
     return leasedLoads;
   }
@@ -177,13 +177,13 @@ final class CacheProcess {
     return putFailedNanos >= nanos;
   }
 
-  /** Whether a call may take a value for older than an invalidation that was dropped here. */
+  /** Returns whether a call may reject a value because it could predate a dropped invalidation. */
   boolean distrusts(long loadStartMillis, long callNanos) {
     if (droppedMillis == 0) {
       return false;
     }
     if (world.settings.adopted) {
-      // Such a value has no load time.
+      // Adopted values do not record when they were loaded.
       return callNanos <= replayedNanos;
     }
     // Each clock may be 1% off, and the process knows the server's only within a round trip.
@@ -193,12 +193,12 @@ final class CacheProcess {
     return loadStartMillis <= droppedMillis + driftMillis + margin.toMillis();
   }
 
-  /** The oldest version that a read may return, given this process's own writes. */
+  /** Returns the oldest version that a read may return, given this process's own writes. */
   long ownFloor() {
     return floorAge == world.truth.age() ? floor : 0;
   }
 
-  /** An invalidation or a put of this process has returned. */
+  /** Records that an invalidation or put by this process has succeeded. */
   void returned(Truth.Begun begun, boolean byTag) {
     long certain = world.truth.certain(begun);
     if (begun.age() == world.truth.age()) {

@@ -48,7 +48,7 @@ final class CacheServer {
     }
   }
 
-  /** Other keys have no rules of their own; MGET changes nothing. */
+  /** Returns false for MGET, which changes nothing, and for requests on unchecked keys. */
   private boolean concerns(RedisRequest request) {
     return request.keys().isEmpty()
         || (!request.name().equals("MGET") && StoreKey.of(request.keys().get(0)).equals(valueKey));
@@ -101,7 +101,7 @@ final class CacheServer {
     return true;
   }
 
-  /** A command on the application's own connection; false if the server refuses it. */
+  /** Runs a command as the application would, and returns false if the server rejects it. */
   boolean plainCommand(Object... words) {
     try {
       redis.command(words);
@@ -112,7 +112,7 @@ final class CacheServer {
     return true;
   }
 
-  /** When the load of the stored value began, by its header; 0 if it has none. */
+  /** Returns the load start time in the stored value's header, or 0 if there is no header. */
   long loadStartMillis() {
     KeyState state = redis.state(valueKey);
     String text = state == null ? null : state.string();
@@ -126,7 +126,7 @@ final class CacheServer {
     return rules != null && rules.freshSinceNanos() <= nanos && rules.isFreshFor(1_000);
   }
 
-  /** Checks that the server has granted a lease for each of these loads. */
+  /** Checks that the server granted at least as many leases as loads ran under one (I10). */
   void checkGranted(int loads) {
     if (rules != null && loads > rules.granted()) {
       world.violate(

@@ -128,7 +128,7 @@ final class CacheSettings {
     }
   }
 
-  /** Returns whether the cache is always fresh. */
+  /** Chooses the expiry options, and returns whether {@code alwaysFresh} was set. */
   private boolean drawExpiry() {
     option("timeToLive", draws.millis(200, 4_000), CacheBuilder::timeToLive);
     option("negativeTimeToLive", draws.zeroOrMillis(200, 4_000), CacheBuilder::negativeTimeToLive);
@@ -145,7 +145,7 @@ final class CacheSettings {
   }
 
   private void drawNearCache() {
-    // Larger than all keys together: Caffeine's choice of a victim does not follow the seed.
+    // Leave room for all keys, because Caffeine's evictions do not depend on the seed.
     if (option("nearMaxEntries", 10L, CacheBuilder::nearMaxEntries)
         || option(
             "nearMaxWeight",
@@ -159,13 +159,13 @@ final class CacheSettings {
     return random.nextBoolean() ? Otherwise.fallback(key -> FALLBACK) : Otherwise.loadDegraded();
   }
 
-  /** How long after an invalidation another process may serve what it has ended. */
+  /** Returns how long other processes may still serve a value after its invalidation. */
   static Duration lag(CacheConfiguration<?, ?> config, boolean byTag) {
     Duration late = byTag ? requireNonNull(config.tagLag()) : Duration.ZERO;
     if (config.nearMaximum() > 0) {
       late = late.plus(config.nearTimeToLive());
     }
-    // Clocks go at different speeds.
+    // Allow 1% for clock drift.
     return late.isZero() ? late : late.multipliedBy(101).dividedBy(100).plusMillis(1);
   }
 

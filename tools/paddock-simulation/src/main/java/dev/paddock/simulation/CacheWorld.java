@@ -37,7 +37,7 @@ final class CacheWorld extends World {
   /** The current process of each slot. */
   private final List<CacheProcess> processes = new ArrayList<>();
 
-  /** Includes those of closed processes, whose loads may still be running. */
+  /** The loaders of all processes, including closed ones, whose loads may still be running. */
   private final List<CacheLoaders> loaders = new ArrayList<>();
 
   /** Null until the first process has built its cache. */
@@ -86,7 +86,7 @@ final class CacheWorld extends World {
     return loaders.stream().mapToInt(CacheLoaders::running).sum();
   }
 
-  /** The rules of the server. */
+  /** Checks each request that Redis executes. */
   private final class Rules extends Watcher {
     Rules() {
       super(0);

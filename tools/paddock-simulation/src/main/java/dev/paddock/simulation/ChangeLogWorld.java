@@ -23,17 +23,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Readers that load from old snapshots, beside writers whose deliveries enter the change log (I30,
- * I32). In half of the runs the log is on a shard of its own, which fails by itself.
+ * Simulates readers that load from old database snapshots, while writers record their changes in
+ * the change log (I30, I32). In half of the runs, the log is on a separate shard that can fail
+ * alone.
  */
 final class ChangeLogWorld extends OutboxWorld {
   private static final Duration MOMENT = Duration.ofMillis(20);
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** Includes the routes of dead processes, whose unlogged changes stay so. */
+  /** The route of each process. Dead processes are kept, since their changes may be unlogged. */
   private final Map<Pod, LoggingRoute> routes = new LinkedHashMap<>();
 
-  /** Values that a bypass has let through. */
+  /** Values that were cached while the change log was bypassed, and so may be stale. */
   private final Set<String> unchecked = new HashSet<>();
 
   private final boolean sharded;
@@ -41,7 +42,7 @@ final class ChangeLogWorld extends OutboxWorld {
   private boolean slowForWriter;
   private boolean writerCutOff;
 
-  /** What a transaction can see of a row, and when that began by its process's clock. */
+  /** A transaction's view of a row, and its start time on the process's clock. */
   private record Snapshot(Pod pod, SourceRow row, String value, long sinceNanos) {}
 
   ChangeLogWorld(Setup setup, boolean traced) {
@@ -177,9 +178,7 @@ final class ChangeLogWorld extends OutboxWorld {
     }
   }
 
-  /**
-   * A write is delivered within a second, and a transaction that begins afterwards fills the key.
-   */
+  /** Checks that a write is delivered within a second, and a later transaction can fill the key. */
   private void checkWrite(SourceRow row) {
     write(row);
     Snapshot current = snapshot(pods.get(1), row);
@@ -197,7 +196,7 @@ final class ChangeLogWorld extends OutboxWorld {
     }
   }
 
-  /** The load begins while the writer's record is still on its way. */
+  /** Checks that an old value is not stored while the writer's log entry is still in transit. */
   private void checkSlowLog(SourceRow row) {
     Snapshot old = snapshot(pods.get(1), row);
     slowForWriter = true;
@@ -209,7 +208,7 @@ final class ChangeLogWorld extends OutboxWorld {
     slowForWriter = false;
   }
 
-  /** Writers stop waiting after the first failure, and start again without needing a write. */
+  /** Checks that writers stop waiting after one failure, and that recovery needs no new write. */
   private void checkOutage(SourceRow row) {
     Pod pod = pods.get(0);
     writerCutOff = true;
@@ -224,7 +223,7 @@ final class ChangeLogWorld extends OutboxWorld {
     }
   }
 
-  /** Caching goes on without the log, which afterwards knows that it has missed something. */
+  /** Checks that caching works while the log is down, and old snapshots are rejected afterwards. */
   private void checkBypass(SourceRow row, SourceRow other) {
     failLog(Duration.ofMinutes(1));
     checkWrite(row);

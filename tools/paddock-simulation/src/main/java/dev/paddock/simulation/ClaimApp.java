@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 final class ClaimApp {
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
 
-  /** A granted load and what it has read. */
+  /** A granted load, and the value that it read from the source. */
   private record Load(OpenLoad open, Value value) {}
 
   final Pod pod;
@@ -164,7 +164,7 @@ final class ClaimApp {
     value.refresh = refresh;
     pod.trace(() -> "loads " + value.text + " for " + key + " in reach of " + reach);
     if (reach == Reach.OUTAGE) {
-      // Only this process's own writes keep its callers from sharing such a load.
+      // During an outage, only this process's own writes can invalidate a load.
       value.unprotected = true;
       return pause(world.loadMillis)
           .thenCompose(loaded -> done(open.fill(bytes(value.text), world.ttl, DONE, false)));
@@ -286,7 +286,7 @@ final class ClaimApp {
     return returned(begun);
   }
 
-  /** Evicts, commits the change a little later, and fences. */
+  /** Evicts, commits the change a little later, and then revokes the loads in progress. */
   private CompletableFuture<Boolean> transaction(KeyRange range, @Nullable Load own) {
     return pod.call(
         "transaction on " + range.text(),
@@ -341,7 +341,7 @@ final class ClaimApp {
     }
   }
 
-  /** The caller goes on, often to read or write the same key. */
+  /** Records that a write has returned, and sometimes follows it with a read or put of the key. */
   private CompletableFuture<Boolean> returned(List<Write> begun) {
     begun.forEach(write -> write.returned = history.tick());
     String key = begun.get(random.nextInt(begun.size())).key;
@@ -368,7 +368,7 @@ final class ClaimApp {
     return step.thenApply(ended -> true);
   }
 
-  /** Completes after up to so many milliseconds. */
+  /** Returns a future that completes after a random delay of up to {@code millis}. */
   private CompletableFuture<Boolean> pause(int millis) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     pod.machine.schedule(() -> over.complete(true), random.nextLong(millis * 1_000_000L + 1));

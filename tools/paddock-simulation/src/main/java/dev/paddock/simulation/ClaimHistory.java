@@ -15,8 +15,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the applications of a {@link ClaimWorld} have written and loaded, and what may therefore be
- * read or removed. Times are ticks, which order all events of a run.
+ * Records the writes and loads of a {@link ClaimWorld}, and checks each read and overwrite against
+ * them. Times are ticks of a logical clock that orders all events of a run.
  */
 final class ClaimHistory {
   private static final long NEVER = Long.MAX_VALUE;
@@ -24,35 +24,35 @@ final class ClaimHistory {
   enum Effect {
     PUT,
     EVICTION,
-    /** The fence after a commit, which leaves stored values alone. */
+    /** The revocation of leases after a commit, which leaves stored values alone. */
     FENCE
   }
 
-  /** A put, an eviction or a fence of one key. A clear is one for each of its keys. */
+  /** A put, eviction or revocation of one key. A clear is recorded as one eviction per key. */
   final class Write {
     final Pod pod;
     final Effect effect;
     final String key;
     final int version;
 
-    /** The load that made it. */
+    /** The load whose method made this write, or null. */
     final @Nullable Value own;
 
     final long begun = tick();
 
-    /** When its caller went on. */
+    /** When the write returned to its caller. */
     long returned = NEVER;
 
-    /** When Redis confirmed its own command. */
+    /** When Redis acknowledged the write. */
     long confirmed = NEVER;
 
-    /** When its process next had no unconfirmed write at all. */
+    /** The first time after the write returned at which its process had no pending writes. */
     long settled = NEVER;
 
     long failed = NEVER;
     boolean sent;
 
-    /** Redis has lost it, or refused its revocation. */
+    /** Whether Redis lost the write, or rejected its lease revocation. */
     boolean lost;
 
     private Write(Pod pod, Effect effect, String key, @Nullable Value own) {
@@ -79,19 +79,19 @@ final class ClaimHistory {
     final long begunMillis = world.server().clockMillis();
     final String text;
 
-    /** When a fill first stored it. */
+    /** When a fill first stored this value. */
     long filled = NEVER;
 
-    /** Redis failed its load, which is then fenced only within its process. */
+    /** Whether it was loaded without Redis, so that only its own process can invalidate it. */
     boolean unprotected;
 
-    /** It was loaded to replace a value that was still stored. */
+    /** Whether an early refresh loaded this value. */
     boolean refresh;
 
-    /** A put was stored during this load. */
+    /** Whether a put was stored while this value was loading. */
     boolean outlastedPut;
 
-    /** No put has to stop this load: it ran for too long, or a value was removed meanwhile. */
+    /** Whether the load may be stored despite a put: it ran too long, or the key was deleted. */
     boolean escapesPuts;
 
     private Value(Pod pod, String key, @Nullable Write put) {
@@ -160,7 +160,7 @@ final class ClaimHistory {
     writes.forEach(write -> write.lost = true);
   }
 
-  /** Redis has refused a command, so the unconfirmed writes of a key may miss their revocation. */
+  /** Marks a key's pending writes as lost, because Redis may have rejected their revocation. */
   void refused(Pod pod, String key) {
     for (Write write : writes) {
       write.lost |=
@@ -188,7 +188,7 @@ final class ClaimHistory {
       boolean here =
           write.pod.equals(reader)
               && write.returned < start
-              // A reader does not wait long for a put in the background.
+              // Under faults, a reader may stop waiting for a background put.
               && (write.effect != Effect.PUT || write.failed < start || world.healthy);
       if ((everywhere || here) && outdates(write, value, here || write.settled < start)) {
         world.violate(
@@ -199,9 +199,9 @@ final class ClaimHistory {
   }
 
   /**
-   * Whether a write has to keep an older value from being read.
+   * Returns whether an older value must no longer be read after a write.
    *
-   * @param inOrder whether the earlier writes of its process have to be in effect too
+   * @param inOrder whether the earlier writes of the same process must have taken effect too
    */
   private boolean outdates(Write write, Value value, boolean inOrder) {
     Write put = value.put;
@@ -238,7 +238,7 @@ final class ClaimHistory {
     }
   }
 
-  /** A fill has replaced a value. */
+  /** Checks that a fill did not overwrite a put, unless it made or refreshes that put (I22). */
   void checkFill(String before, String after) {
     Write put = requireNonNull(values.get(before)).put;
     Value value = requireNonNull(values.get(after));
@@ -248,7 +248,7 @@ final class ClaimHistory {
     }
   }
 
-  /** A plain SET has stored a value. */
+  /** Records a plain SET, and checks that it did not overwrite its process's later put (I22). */
   void checkSet(String before, String after, boolean background) {
     Value value = requireNonNull(values.get(after));
     lastPutStored.put(value.key, tick());
@@ -262,7 +262,7 @@ final class ClaimHistory {
     }
   }
 
-  /** A command that a process sent in the background has deleted a value. */
+  /** Checks that a background delete did not remove its own process's latest put (I22). */
   void checkDelete(Pod pod, String before, boolean refusedBefore) {
     Write put = putBy(pod, before);
     if (put != null && !pod.overflowed && !refusedBefore && !isSuperseded(put)) {
@@ -270,7 +270,7 @@ final class ClaimHistory {
     }
   }
 
-  /** A put is sent unless a later write makes it obsolete, or its own revocation fails. */
+  /** Checks that each put was sent, unless a later write superseded it or its revocation failed. */
   void checkPutsWereSent(Pod pod) {
     for (Write put : writes) {
       if (put.pod.equals(pod)

@@ -9,7 +9,7 @@ import static dev.paddock.simulation.Mutation.REDIS;
 
 import java.util.List;
 
-/** Mutations of the write order and the fences of adopted caches. */
+/** Mutations of the write order and the lease revocations of adopted caches. */
 final class ClaimMutations {
   private static final String LEDGER = ENGINE + "adopt/Ledger.java";
   private static final String WRITES = ENGINE + "adopt/OrderedWrites.java";

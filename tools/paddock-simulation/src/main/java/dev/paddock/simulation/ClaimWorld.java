@@ -25,8 +25,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applications that read and write an adopted cache themselves, and use the engine for claims and
- * write order. {@link ClaimApp} is one of them, and {@link ClaimHistory} has the rules.
+ * Simulates applications that read and write an adopted cache themselves, and use the engine to
+ * claim loads and order writes. {@link ClaimApp} is the application, and {@link ClaimHistory}
+ * checks it.
  */
 final class ClaimWorld extends FleetWorld {
   static final List<String> KEYS = List.of("c::a1", "c::a2", "c::b1", "c::b2");
@@ -44,7 +45,7 @@ final class ClaimWorld extends FleetWorld {
   final int loadMillis;
   final long handOffNanos;
 
-  /** The prefix that a deleter knows, or none. It decides what an overflow does. */
+  /** The cache's key prefix, or empty if unknown. It determines how a queue overflow is handled. */
   final String knownPrefix;
 
   final boolean exclusivePrefix;
@@ -54,7 +55,7 @@ final class ClaimWorld extends FleetWorld {
   private final long optionSeed;
   private final Map<String, HedgeRules> hedges = new LinkedHashMap<>();
 
-  /** By connection name, those that have ended included. */
+  /** All applications by connection name, including those that have stopped. */
   private final Map<String, ClaimApp> apps = new LinkedHashMap<>();
 
   ClaimWorld(Setup setup, boolean traced) {
@@ -116,17 +117,17 @@ final class ClaimWorld extends FleetWorld {
     return has(17) ? ConfirmLoads.AUTO : has(18) ? ConfirmLoads.ALWAYS : ConfirmLoads.NEVER;
   }
 
-  /** Even a value with a long TTL is due after 50 ms. */
+  /** Returns the fraction of the TTL that makes a value due for refresh within 50 ms. */
   private double refreshPart() {
     return Math.min(0.5, 50.0 / (double) ttl.toMillis());
   }
 
-  /** The most time that a value may have left when its refresh is granted, with slack. */
+  /** Returns the longest remaining TTL at which a refresh may be granted, with a margin. */
   long longestWindowMillis() {
     return (long) ((double) ttl.toMillis() * (1 - (has(15) ? refreshPart() : 0.5) / 2));
   }
 
-  /** A coin that falls the same way for all processes. */
+  /** Returns a random bit that is the same for all processes, so that their options match. */
   private boolean has(int coin) {
     return ((optionSeed >> coin) & 1) == 1;
   }
@@ -193,7 +194,7 @@ final class ClaimWorld extends FleetWorld {
     return !name.startsWith("APP_") && (!name.startsWith("ADOPTED_") || name.endsWith("FILL"));
   }
 
-  /** Shows the history what each command has done to a value. */
+  /** Reports each command's effect on a value to the {@link ClaimHistory}. */
   private final class ServerWatcher extends Watcher {
     /** The connections on which a refused script was replaced by a plain DEL. */
     private final Set<String> refused = new HashSet<>();
@@ -241,7 +242,7 @@ final class ClaimWorld extends FleetWorld {
         if (name.equals("ADOPTED_DELETE")) {
           refused.add(request.client());
         } else if (name.equals("APP_DEL") && key.startsWith("pdk:")) {
-          // A refused revocation does not fail its eviction, and a scan ends at the first one.
+          // An eviction succeeds despite a rejected revocation, and a scan stops at the first.
           KEYS.forEach(each -> history.refused(app.pod, each));
         }
       } else if (name.equals("APP_SET")) {

@@ -8,11 +8,11 @@ import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 
 /**
- * The time of a world and all that is yet to happen in it. One thread; events of the same moment
- * happen in the order in which they were planned.
+ * The virtual clock and event queue of one run. Events that are due at the same time run in the
+ * order in which they were scheduled. Not thread-safe.
  */
 final class Clockwork {
-  /** So many events at one moment are a loop that would never end. */
+  /** The number of events without time passing after which the run counts as an endless loop. */
   private static final int STEPS_WITHOUT_TIME_MAX = 200_000;
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
@@ -20,7 +20,7 @@ final class Clockwork {
   private long planned;
   private long steps;
 
-  /** Something that will happen unless it is called off. */
+  /** A scheduled task that can be cancelled. */
   static final class Event implements Comparable<Event> {
     private final long dueNanos;
     private final long number;
@@ -44,7 +44,7 @@ final class Clockwork {
     }
   }
 
-  /** Nanoseconds since the world began. */
+  /** Returns the nanoseconds since the run began. */
   long now() {
     return nowNanos;
   }
@@ -56,21 +56,15 @@ final class Clockwork {
     return event;
   }
 
-  /** Events that have not been called off. */
   long pending() {
     return events.stream().filter(event -> !event.calledOff).count();
   }
 
-  /** How many events have happened. */
   long steps() {
     return steps;
   }
 
-  /**
-   * Lets things happen until the condition holds, nothing is left or the time has come.
-   *
-   * @return whether the condition holds
-   */
+  /** Runs events until the condition holds or the end time is reached; returns the condition. */
   boolean runUntil(BooleanSupplier condition, long endNanos) {
     int atOnce = 0;
     while (!condition.getAsBoolean()) {

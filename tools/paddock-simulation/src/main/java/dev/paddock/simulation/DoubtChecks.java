@@ -10,11 +10,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Read-write transactions that keep coming for a key in doubt get it cached (I43). */
+/**
+ * Checks that a key in doubt gets cached under a steady stream of read-write transactions (I43),
+ * although their values differ and one in five rolls back.
+ */
 final class DoubtChecks {
   private static final String KEY = "c::doubt";
 
-  /** One transaction in five rolls back, and only the last of a herd may then evict. */
+  /** Allows for bad luck, because a round's last transaction may roll back and evict the key. */
   private static final int MOST_ROUNDS = 12;
 
   private final TrafficWorld world;
@@ -48,7 +51,7 @@ final class DoubtChecks {
         || (call.transaction == null ? call.answered : call.transaction.ended) < time;
   }
 
-  /** Lasts as long as two transactions, and does not overload the source. */
+  /** Starts transactions for about twice the length of one, without overloading the source. */
   private void stream() {
     long span = 3 * loadNanos + 10 * TrafficHistory.SLACK;
     long gap = 3 * loadNanos / 2 / Math.min(world.shape.capacity, 6);
@@ -58,7 +61,7 @@ final class DoubtChecks {
     world.pause(Duration.ofNanos(span));
   }
 
-  /** Each load returns a value of its own, and may overtake an earlier one. */
+  /** Creates a call with a unique value and a random load time, so loads can overtake others. */
   private Arrival arrival() {
     int process = random.nextInt(world.shape.processes);
     long work = random.nextLong(2 * loadNanos / 3, 3 * loadNanos / 2);

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 
 /** Decides which options a simulation run sets, and records the API methods that it uses. */
 final class Draws {
-  /** Always below one half, so that each default is the most common choice. */
+  /** The possible probabilities of setting an option. Below 0.5, defaults stay the most common. */
   private static final double[] DENSITIES = {0, 0.1, 0.3, 0.45, 0.45};
 
   private static final Map<String, Double> SHORT_TIMES =
@@ -72,7 +72,7 @@ final class Draws {
   private final Set<String> used = new HashSet<>();
   private final double density;
 
-  /** Four kinds of run concentrate on a few options, with short times. The others may set any. */
+  /** Sets the probabilities. Four worlds focus on a few options, and the others may set any. */
   Draws(Worlds kind, SplittableRandom random) {
     this.random = random;
     boolean any = !Set.of(Worlds.CACHE, Worlds.BULK, Worlds.OPTIONS, Worlds.TAGS).contains(kind);
@@ -84,7 +84,7 @@ final class Draws {
       chances.putAll(SHORT_TIMES);
     }
     if (kind == Worlds.LIMIT) {
-      // It sets a limit of its own.
+      // LimitWorld configures its own load limit.
       chances.put("CacheBuilder.loadLimit", 0.0);
     } else if (kind == Worlds.TRAFFIC) {
       chances.put("Builder.commandTimeout", 0.5);
@@ -105,7 +105,7 @@ final class Draws {
     }
   }
 
-  /** Draws whether to call a method, named as {@code Type.method}. */
+  /** Decides at random whether to call an API method, named as {@code Type.method}. */
   boolean on(String method) {
     boolean on = random.nextDouble() < chances.getOrDefault(method, density);
     if (on) {
@@ -127,7 +127,7 @@ final class Draws {
     return used;
   }
 
-  /** The options so far, and the next number if further options can depend on it. */
+  /** Describes the chosen options, plus the next random number if more options will be chosen. */
   String inputs() {
     boolean drawsMore = density > 0 || chances.containsKey("CallOptions.expectMiss");
     return new TreeSet<>(used) + (drawsMore ? " " + random.nextLong() : "");

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A stale value that nobody has invalidated replaces a failed load, however slow that is (I33). */
+/** Checks that a stale value that was not invalidated is served however late a load fails (I33). */
 final class FailSafeRule {
   private static final Duration TIME_TO_LIVE = Duration.ofMillis(10);
   private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -25,7 +25,7 @@ final class FailSafeRule {
   /**
    * Stores a value, lets it expire and fails its reload. No faults may be active.
    *
-   * @param version one at which the source has a row
+   * @param version a version at which the row exists
    */
   static void check(
       World world,
@@ -34,13 +34,13 @@ final class FailSafeRule {
       Cache<String, String> cache,
       String key,
       CallOptions<String, String> options) {
-    // Until the hold-off of the last invalidation has passed.
+    // Wait until the hold-off of the last invalidation has passed.
     world.within(PATIENCE, () -> false);
     CallOptions<String, String> brief = options.timeToLive(TIME_TO_LIVE);
     String stale = values.put(version, cache.configuration(), brief);
     world.within(PATIENCE, cache.putAsync(key, stale, brief)::isDone);
     world.within(TIME_TO_LIVE.multipliedBy(2), () -> false);
-    // A cache in use already has the tag timestamps, which then age during the load.
+    // Fetch the tag timestamps first, as a busy cache would, so that they age during the load.
     world.within(PATIENCE, cache.lookupAsync(key)::isDone);
 
     CompletableFuture<@Nullable String> load = new CompletableFuture<>();

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class FencedRegister {
   private static final byte[] REGISTER = "register".getBytes(UTF_8);
 
-  /** What a register holds: the last token, whose it is, and a value. */
+  /** The register's state: the last accepted token, the ID of its lease, and the value. */
   private record Register(long token, String id, String value) {}
 
   private final World world;
@@ -89,7 +89,7 @@ final class FencedRegister {
     return token > state.token() || (token == state.token() && id.equals(state.id()));
   }
 
-  /** Sends a fenced write as an application does: by its hash, then whole. */
+  /** Sends a fenced write as an application does: with EVALSHA, falling back to EVAL. */
   private static CompletionStage<FenceOutcome> send(Wire to, FencedWrite write) {
     CompletableFuture<FenceOutcome> result = new CompletableFuture<>();
     to.evalsha(write.sha1(), write.keys(), write.args())

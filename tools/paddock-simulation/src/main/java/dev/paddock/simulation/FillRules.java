@@ -15,11 +15,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the server may do with one key, by a book of its own: who was granted what and until when is
- * noted from requests and replies, not read from the records that the scripts keep.
+ * Checks the fill protocol for one key. It derives the expected leases and deadlines from requests
+ * and replies, independently of the lease record that the scripts maintain.
  */
 final class FillRules {
-  /** Where the seq is in a record: ten digits. */
+  /** The offset of the ten-digit sequence number in a lease record. */
   private static final int SEQ_AT = 50;
 
   private static final int SEQ_END = 60;
@@ -36,7 +36,7 @@ final class FillRules {
   private final boolean adopted;
   private final HedgeRules hedges;
 
-  /** Adopted values have no header: which fill brought each, and what was there at each grant. */
+  /** The epoch and sequence number of the fill of each adopted value, which has no real header. */
   private final Map<String, Header> adoptedHeaders = new HashMap<>();
 
   private final Map<String, String> valueAtGrant = new HashMap<>();
@@ -55,7 +55,7 @@ final class FillRules {
   private long holdOffUntil;
   private long generation;
   private long recordEndsMillis = Long.MAX_VALUE;
-  // By owner and epoch: a request that arrives twice may be granted twice.
+  // The generation of each grant, by owner and epoch. A duplicate request may get a second grant.
   private final Map<String, Long> grants = new HashMap<>();
   private long freshSinceNanos = Long.MAX_VALUE;
   private @Nullable KeyState valueBefore;
@@ -75,32 +75,29 @@ final class FillRules {
     return record;
   }
 
-  /** How many loads were granted. */
   int granted() {
     return granted;
   }
 
-  /**
-   * Since when there has been a fresh value without a break; the greatest number if there is none.
-   */
+  /** Returns since when the value has been continuously fresh, or Long.MAX_VALUE if it is not. */
   long freshSinceNanos() {
     return freshSinceNanos;
   }
 
-  /** Whether there is a value that will be fresh for so long. */
+  /** Returns whether the stored value will stay fresh for the given time. */
   boolean isFreshFor(long millis) {
     Header header = header(server.state(value));
     return header != null && server.clockMillis() + millis < header.soft;
   }
 
-  /** The server's clock is about to jump: what is over stays over, where the server forgets it. */
+  /** Clears an expired hold-off before a clock jump, because Redis has already dropped it. */
   void clockSteps() {
     if (server.clockMillis() >= holdOffUntil) {
       holdOffUntil = 0;
     }
   }
 
-  /** The server lost keys, or got older ones back. */
+  /** Resets the expected state after the server has lost data. */
   void forgot() {
     holder = null;
     restoredHolder = null;
@@ -108,12 +105,12 @@ final class FillRules {
     coolDownUntil = 0;
     holdOffUntil = 0;
     generation++;
-    // What comes back from a dump may be granted again, or stored again.
+    // A key that is restored from a snapshot may be granted or filled again.
     recordEndsMillis = Long.MAX_VALUE;
     freshSinceNanos = Long.MAX_VALUE;
   }
 
-  /** As {@link #forgot}, and grants of before may count again, for their records came back. */
+  /** Like {@link #forgot}, but earlier grants may be valid again, since their records are back. */
   void rolledBack() {
     forgot();
     Map<String, Long> again = new HashMap<>();
@@ -127,7 +124,7 @@ final class FillRules {
     }
   }
 
-  /** What stands at the head of a value. */
+  /** The fields of a stored value's header that the checks need. */
   record Header(long soft, String epoch, long seq) {
     static @Nullable Header of(@Nullable KeyState state) {
       String text = state == null ? null : state.string();
@@ -158,7 +155,7 @@ final class FillRules {
     valueBefore = server.state(value);
     recordBefore = server.state(record);
     if (server.clockMillis() > recordEndsMillis) {
-      // Its grace is over: whoever was granted anything in its epoch may not store any more.
+      // The lease record has expired, so no load from its epoch may store a value.
       holder = null;
       generation++;
       recordEndsMillis = Long.MAX_VALUE;
@@ -254,8 +251,7 @@ final class FillRules {
     }
     if (!granting) {
       if (status.equals("HIT") && owner.equals(holder)) {
-        // Freed; by a repeated request perhaps, to which a clock that was set back shows a fresh
-        // value.
+        // A hit frees the holder's lease. A duplicate request can hit if the clock was set back.
         holder = null;
         if (recordAfter == null) {
           generation++;
@@ -365,15 +361,15 @@ final class FillRules {
     boolean held =
         owner.equals(holder) || (owner.equals(restoredHolder) && owner.equals(owner(recordBefore)));
     if (held && !owner(recordAfter).equals(owner)) {
-      // Freed with whatever outcome: the epoch ends with its record.
+      // The fill freed the lease, which ends the epoch whatever the outcome.
       holder = null;
       generation++;
     }
   }
 
   /**
-   * Whether nothing but the seq of the record is another, and higher: a server that went back in
-   * time learns from a fill how far the epoch had come.
+   * Returns whether the only change to the lease record is a higher sequence number. After a
+   * rollback, a fill raises the number to where it had been.
    */
   private boolean isSeqRaised(@Nullable KeyState recordAfter) {
     String before = text(recordBefore);
@@ -396,7 +392,7 @@ final class FillRules {
       world.violate(Invariant.I5, "EXTEND of " + shown(owner) + " made a lease that was gone");
     }
     long length = Long.parseLong(Texts.arg(request, 2));
-    // What a clock that was set back has ended begins anew; what lasts is never shortened.
+    // An extension restarts a lease that a clock jump ended, and never shortens a live one.
     if (owner.equals(holder) && (!isHeld(now) || now + length > deadlineMillis)) {
       lengthMillis = length;
       deadlineMillis = now + length;
@@ -451,7 +447,7 @@ final class FillRules {
     }
   }
 
-  /** The record without the fields that name an adopted value. */
+  /** Returns the lease record without its trailing fields about an adopted value. */
   private static String lease(@Nullable KeyState state) {
     String text = text(state);
     return text.substring(0, Math.min(text.length(), RECORD_LENGTH));

@@ -50,7 +50,7 @@ final class FleetPlans {
 
   private FleetPlans() {}
 
-  /** Half of the plans have only the faults that their world is about. */
+  /** Generates a plan. Half of the plans contain only the faults that are specific to the world. */
   static Plan draw(Worlds kind, SplittableRandom random) {
     if (kind == Worlds.CLAIMS) {
       return drawClaims(random);
@@ -84,7 +84,7 @@ final class FleetPlans {
     return random.nextBoolean() ? inBursts(plan, random.nextInt(5, 200)) : plan;
   }
 
-  /** A third of the plans have a healthy store. A connection always keeps its order. */
+  /** Generates a {@code claims} plan without reordering. In a third of them, Redis is healthy. */
   private static Plan drawClaims(SplittableRandom random) {
     int severity = random.nextInt(3);
     Kind[] faults =

@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Processes that share many keys on one Redis, checked by what callers and the source see. */
+/** The base class for worlds in which several processes share many keys on one Redis. */
 abstract class FleetWorld extends World {
   static final int PROCESSES = 3;
   private static final List<String> EVICTED = List.of("pdk:tag:", "pdk:", "");
@@ -33,7 +33,7 @@ abstract class FleetWorld extends World {
   private final List<Pod> closed = new ArrayList<>();
   private boolean calm;
 
-  /** What a seed decides before the run starts. */
+  /** The plan and options that are generated from the seed before the run starts. */
   record Setup(long seed, Plan plan, SplittableRandom random, Draws draws, CacheSettings settings) {
     static Setup draw(Worlds kind, long seed, UnaryOperator<Plan> cut) {
       SplittableRandom random = new SplittableRandom(seed);
@@ -95,7 +95,7 @@ abstract class FleetWorld extends World {
     return servers.get(0);
   }
 
-  /** Draws whether a fault that has a rate occurs now. */
+  /** Decides at random whether to inject a fault now, at the plan's rate for it. */
   boolean strikes(Kind fault) {
     boolean strikes = !calm && random.nextDouble() < plan.rate(fault);
     if (strikes) {

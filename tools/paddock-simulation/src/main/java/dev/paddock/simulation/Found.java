@@ -8,21 +8,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A world in which an invariant fell.
- *
- * @param world its kind
- * @param seed its seed
- * @param keep which steps of its plan there were; null for all
- * @param violation what fell
- */
+/** A run that violated an invariant. {@code keep} lists its steps, or is null for all of them. */
 record Found(Worlds world, long seed, @Nullable Set<Integer> keep, Violation violation) {
-  /** The row that makes it a regression case in {@code SimulationTest}. */
+  /** Returns the table row that adds this run to {@code SimulationTest} as a regression case. */
   String testRow() {
     return "\"%s, %s, %s, WHAT HAPPENS\",".formatted(world, seed, world.fingerprint(seed));
   }
 
-  /** The command that shows it again. */
+  /** Returns the command that replays this run. */
   String command() {
     StringBuilder command =
         new StringBuilder("./paddock simulate --world " + world.shown() + " --seed " + seed);

@@ -10,9 +10,9 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the lease of one key may be taken over (I23): only by a request that names it, and not
- * before its load is overdue. That time doubles for each earlier hedge. Only a read-write
- * transaction takes a key in doubt over sooner.
+ * Checks takeovers of one key's lease (I23). The request must name the current lease, and its load
+ * must be overdue. The deadline doubles with each earlier hedge. Only a read-write transaction may
+ * take over sooner, and only if the key is in doubt.
  */
 final class HedgeRules {
   private final World world;
@@ -33,7 +33,7 @@ final class HedgeRules {
     this.mayOvertake = mayOvertake;
   }
 
-  /** The request's note and the lease that it names; empty if it has none. */
+  /** Returns a request's load metadata, followed by the lease to take over, if any; or "". */
   private static String bid(RedisRequest request, int index) {
     String bid = request.args().size() > index ? Texts.arg(request, index) : "";
     return bid.startsWith("N") ? bid.substring(1) : "";
@@ -53,7 +53,7 @@ final class HedgeRules {
       // A signal frees the lease, but may keep its epoch.
       endsNanos = 0;
     } else if (name.equals("EXTEND") && !bid(request, 4).isEmpty()) {
-      // Waiters may have seen the old note or the new one.
+      // The load's metadata changed, and waiters may have seen either version.
       note = 0;
     }
   }
@@ -66,7 +66,7 @@ final class HedgeRules {
     if (waiterHoldsConnection && note % 10 == 2) {
       return usual == 0 ? 950 : usual;
     }
-    // Less a margin for the speed of the clocks.
+    // Subtract 5% for clock drift.
     return (usual == 0 ? 5_000 : Math.max(1_000, 3 * usual)) * 95 / 100;
   }
 
@@ -88,7 +88,7 @@ final class HedgeRules {
     epoch = reply.get(3);
     seq = reply.get(4);
     grantedNanos = now;
-    // Less a margin for the speed of the server's clock.
+    // Subtract 5% for clock drift.
     endsNanos = now + Long.parseLong(Texts.arg(request, 1)) * 950_000L;
     note = bid.isEmpty() ? 0 : Long.parseLong(bid, 0, 16, 10);
   }

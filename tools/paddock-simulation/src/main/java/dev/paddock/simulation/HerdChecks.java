@@ -20,16 +20,22 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What receipts cost on a healthy Redis (I35, I36). Herds meet a key that has lost its value in
- * different ways, and their loads and the keys that they leave are counted. In the world {@code
- * updates}, the callers of a key that is not in doubt have read-write transactions.
+ * Checks the cost of receipts on a healthy Redis, by sending herds of callers to a key that has
+ * lost its value in various ways. In {@code updates}, the callers of a key that is not in doubt run
+ * in read-write transactions.
+ *
+ * <p>I35: A herd loads once, or at most twice if its key is in doubt. A method that deletes its own
+ * key stops loading although callers keep coming.
+ *
+ * <p>I36: A receipt expires before its value. With {@code confirm-loads=always} it expires within
+ * seconds, and {@code never} leaves none.
  */
 final class HerdChecks {
   private static final String KEY = "c::herd";
   private static final int HERDS = 6;
   private static final long FEW_SECONDS_MILLIS = 5_000;
 
-  /** Three pairs of a load and its confirmation, and a last load. */
+  /** The most loads before confirming stops: three loads, their confirmations, and a last load. */
   private static final int LOADS_UNTIL_CAP = 7;
 
   private enum Cause {
@@ -37,7 +43,7 @@ final class HerdChecks {
     EXPIRY,
     EVICTION,
     PLAIN_DELETE,
-    /** The value expires, and so does any doubt. */
+    /** An hour passes, so the value expires and the key is no longer in doubt. */
     QUIET_HOUR
   }
 
@@ -70,7 +76,7 @@ final class HerdChecks {
       case EVICTION -> world.write(KEY, null);
       case PLAIN_DELETE -> world.saves.delete(KEY);
     }
-    // A single caller leaves a value unconfirmed, which the next herd then meets.
+    // Sometimes use one caller, so that the next herd finds an unconfirmed value.
     int callers = random.nextInt(3) == 0 ? 1 : random.nextInt(2, 12);
     long start = world.clockwork.now();
     boolean confirms =
@@ -116,7 +122,7 @@ final class HerdChecks {
     }
   }
 
-  /** A method that deletes its own key stops loading, although callers keep coming. */
+  /** Checks that a method that deletes its own key stops loading although callers keep coming. */
   private void checkCap() {
     world.saves.letMethodDelete(KEY);
     world.saves.delete(KEY);

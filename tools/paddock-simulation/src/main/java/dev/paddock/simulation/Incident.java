@@ -13,11 +13,19 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Traffic that keeps a load limit busy for many timeouts of its source. Redis is healthy, nothing
- * is evicted, and a query that ends in time has a value.
+ * A workload that saturates a load limit for many query timeouts, on 1 to 10 processes. Redis is
+ * healthy, nothing is evicted, and every query that ends in time returns a value. There are three
+ * kinds:
+ *
+ * <ul>
+ *   <li>In an outage of 16 or 32 s, every query of hot or cold keys times out. A warm-up follows,
+ *       in which one more does.
+ *   <li>A warm-up queues for permits, and one query in 50 times out.
+ *   <li>A few hot keys always time out, beside healthy keys.
+ * </ul>
  *
  * @param capacity how many queries the source runs concurrently
- * @param stallMillis for how long, from the start, every query times out
+ * @param stallMillis the length of the initial outage, in which every query times out
  * @param perUser whether the method has an argument that is not part of its key
  */
 record Incident(
@@ -28,7 +36,7 @@ record Incident(
     int stallMillis,
     boolean perUser,
     List<Calls> streams) {
-  /** A number of keys that gives each call a new one. */
+  /** The value of {@link Calls#keys} that gives each call a new key. */
   static final int NEW_KEYS = 0;
 
   private static final long HANGS_NANOS = 3_600 * TrafficHistory.SECOND;
@@ -36,7 +44,7 @@ record Incident(
   /** Which queries of a stream time out, however idle the source is. */
   enum Timeouts {
     NONE,
-    /** The one in the middle. */
+    /** Only the query in the middle of the stream. */
     ONE,
     /** One in fifty, evenly spaced. */
     RARE,
@@ -54,7 +62,7 @@ record Incident(
     int timeout = pick(random, List.of(500, 1_000, 2_000));
     int patience = Math.max(timeout, 1_000);
     int length = 16 * patience;
-    // The last of them waits for its permit for longer than a query may take.
+    // Queue so many loads that the last waits for its permit longer than the query timeout.
     int backlog = Math.min(200, 5 * patience * limit.permits() / load);
     int stall = 0;
     List<Calls> streams = new ArrayList<>();
@@ -67,7 +75,7 @@ record Incident(
       default -> {
         stall = length;
         int keys = pick(random, List.of(NEW_KEYS, 3, 10, 30));
-        // A queued load of a very hot key never runs out of callers.
+        // Sometimes make the keys so hot that a queued load always has a waiter.
         int count = keys == 10 && random.nextBoolean() ? 900 : 300;
         streams.add(new Calls(0, length + patience, count, keys, Timeouts.NONE));
         int warmUp = length + random.nextInt(15 * patience);
@@ -85,7 +93,9 @@ record Incident(
     return arrival.workNanos() == HANGS_NANOS;
   }
 
-  /** Each {@code GET} starts the stream that its amount names. */
+  /**
+   * Returns a plan with one {@code GET} step per stream. The step's amount is the stream's index.
+   */
   Plan plan() {
     Plan plan = new Plan(List.of());
     if (stallMillis > 0) {

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Invalidations under eviction (I16) and outages (I17). A write binds its own process as soon as
- * the call ends, even with an error. It binds the others once it has succeeded, or after recovery.
+ * Simulates invalidations under eviction (I16) and outages (I17). A process must see its own write
+ * as soon as the call ends, even with an error. Other processes must see it once it has succeeded,
+ * or after recovery.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class InvalidationWorld extends FleetWorld {
@@ -34,7 +35,7 @@ final class InvalidationWorld extends FleetWorld {
     this.invariant = invariant;
     source = new Source(this, invariant);
     if (random.nextBoolean()) {
-      // Notifications would hide what Redis has lost.
+      // Drop notifications, because they could mask the loss of data in Redis.
       network.dropHints();
     }
   }
@@ -55,7 +56,7 @@ final class InvalidationWorld extends FleetWorld {
       case INVALIDATE_TAG -> write(pod, change, () -> cache.invalidateTagAsync(change.tag()));
       case CLEAR -> write(pod, change, cache::clearAsync);
       case PUT -> write(pod, change, () -> put(pod, row));
-      // Promises nothing here, but must not weaken a queued invalidation of the key.
+      // An expire is not checked itself, but must not weaken a queued invalidation of the key.
       case EXPIRE -> pod.call("expire " + row.key, cache.expireAsync(row.key));
       default -> source.read(pod, step);
     }
@@ -82,7 +83,7 @@ final class InvalidationWorld extends FleetWorld {
                     () -> row.truth.forgetPut(put)));
   }
 
-  /** Changes the rows in the source, and then tells the cache. */
+  /** Changes the rows in the source, and then invalidates or updates the cache. */
   private void write(
       Pod pod, Source.Change change, Supplier<CompletableFuture<@Nullable Void>> send) {
     source.apply(change);

@@ -4,7 +4,14 @@
  */
 package dev.paddock.simulation;
 
-/** What must hold in every world. */
+/**
+ * The properties that the simulation checks. A violation is reported under the constant's name.
+ *
+ * <p>The checks allow the documented exceptions. A lock on a single server is not protected against
+ * data loss or a clock jump there. A put may take effect before or after a concurrent write. A call
+ * for which Redis fails may miss another process's invalidation, but not one from its own process.
+ * Further tolerances are described in the class that checks each invariant.
+ */
 enum Invariant {
   I1("no two leases overlap within their validity"),
   I2("fencing tokens are unique"),
@@ -61,7 +68,6 @@ enum Invariant {
     this.text = text;
   }
 
-  /** In words. */
   String text() {
     return text;
   }

@@ -6,12 +6,12 @@ package dev.paddock.simulation;
 
 import java.util.Locale;
 
-/** What a plan is made of: what users do, and what goes wrong meanwhile. */
+/** The kinds of steps in a plan: application operations, followed by faults. */
 enum Kind {
   GET,
   GET_FRESH,
   GET_MANY,
-  /** A get whose callback gets again, as a retry does. */
+  /** A get whose callback calls get again, as a retry does. */
   GET_AGAIN,
   LOOKUP,
   CHANGE,
@@ -32,7 +32,7 @@ enum Kind {
   INVALIDATE_ALL,
   /** A process switches its cache off for a moment. */
   DISABLE,
-  /** A process shuts down in order; another takes its place. */
+  /** A process shuts down gracefully, and a new one replaces it. */
   CLOSE,
   /** An instance without Paddock writes the value. */
   FOREIGN_PUT,
@@ -41,26 +41,26 @@ enum Kind {
   /** A client without Paddock changes a row and deletes its value, once or several times. */
   SAVE,
 
-  /** Some messages take very long. */
+  /** Some messages are delayed by up to two seconds. */
   SLOW(true),
   LOST_REQUEST(true),
   LOST_REPLY(true),
-  /** The connection breaks, and the sender is told at once. */
+  /** A connection breaks, and the sender gets an error immediately. */
   BROKEN(true),
   DUPLICATE(true),
   /** Messages overtake each other. */
   REORDER(true),
-  /** A process and a server don't reach each other. */
+  /** A process and a server cannot reach each other. */
   PARTITION(true),
-  /** Only one of two directions is cut. */
+  /** A partition that drops messages in only one direction. */
   ONE_WAY(true),
-  /** A process is stopped at one of its steps. */
+  /** A process pauses between two tasks, as in a long garbage collection. */
   FREEZE(true),
   /** A process dies; another takes its place. */
   KILL(true),
   /** A process's wall clock jumps. */
   WALL_STEP(true),
-  /** The clocks of processes and servers go at different speeds, within what the drift allows. */
+  /** The clocks of processes and servers drift, by less than Paddock tolerates. */
   RATE(true),
   SERVER_STEP(true),
   SERVER_DOWN(true),
@@ -77,16 +77,16 @@ enum Kind {
   FLUSHALL(true),
   /** The source of truth fails. */
   FAILING_LOAD(true),
-  /** A load takes longer than its lease, or never ends. */
+  /** A load takes several seconds, and may outlast its lease. */
   LONG_LOAD(true),
   /** For a second, the requests of one process to one server are delayed by the step's span. */
   SLOW_LINK(true),
   /** A writer dies between its commit and the invalidation. */
   CRASH_AFTER_COMMIT(true),
   DATABASE_DOWN(true),
-  /** The queries that start meanwhile make no progress. */
+  /** Queries that start during the stall make no progress until it ends. */
   DATABASE_STALL(true),
-  /** A server answers nothing for a while, and then everything. */
+  /** A server holds all requests for a while, and then answers them. */
   SERVER_STALL(true);
 
   private final boolean fault;
@@ -103,7 +103,7 @@ enum Kind {
     return fault;
   }
 
-  /** As it is shown. */
+  /** Returns the name that appears in traces and reports. */
   String shown() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

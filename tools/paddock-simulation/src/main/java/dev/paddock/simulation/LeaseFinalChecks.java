@@ -90,9 +90,9 @@ final class LeaseFinalChecks {
     }
   }
 
-  /** A waiter starts at the end of a short hold, well before its next poll or the lease's end. */
+  /** Checks that a waiter gets the lock when a minimum hold ends, without having to poll (I21). */
   private void checkHoldEndsOnTime() {
-    // Delayed and duplicated messages have arrived by then.
+    // Let delayed and duplicated messages arrive first.
     world.within(Duration.ofSeconds(5), () -> false);
     LeaseProcess holder = processes.get(0);
     LeaseProcess waiter = processes.get(world.random.nextInt(processes.size()));
@@ -113,7 +113,10 @@ final class LeaseFinalChecks {
     }
   }
 
-  /** All processes start one job at the same moment, and none of them waits. */
+  /**
+   * Checks that if all processes try the free lock together, exactly one gets it (I37). Redlock
+   * must also pass with one server down.
+   */
   private void checkOneWinner() {
     // A server whose clock was set back can keep an old lease for longer.
     if (!world.within(Duration.ofSeconds(5), servers::isFree)) {
@@ -147,9 +150,9 @@ final class LeaseFinalChecks {
   }
 
   private void checkAtRest() {
-    // The last writes of users, and the leases that nobody gave back, are over by then.
+    // Wait for the last scheduled writes, and for unreleased leases to expire.
     world.within(Duration.ofSeconds(3), this::isIdle);
-    // While it is open, a store of several servers looks after them; so it is closed first.
+    // Close the locks first, because an open Redlock store keeps timers to monitor its servers.
     for (LeaseProcess process : processes) {
       process.opened().close();
     }

@@ -42,7 +42,7 @@ final class LeaseHistory {
     this.servers = servers;
   }
 
-  /** Records the start of an acquire. The caller passes the answer to the result. */
+  /** Records the start of an acquire. The caller must pass its outcome to the returned attempt. */
   Attempt begin(LeaseProcess process, LeaseOptions options) {
     Attempt attempt = new Attempt(process, options);
     attempts.add(attempt);
@@ -152,7 +152,7 @@ final class LeaseHistory {
     }
   }
 
-  /** Each lease ends at some time after it was last seen to be valid; without a promise, at any. */
+  /** Checks mutual exclusion. A lease may end any time after it was last valid, unless exempt. */
   void checkLinearizable() {
     List<Linearizability.Operation<String>> history = new ArrayList<>(grantHistory);
     for (Held mine : held) {
@@ -176,7 +176,7 @@ final class LeaseHistory {
 
   private void checkHoldIsOver(Held earlier, Held next) {
     long earlyNanos = earlier.holdEndNanos - world.clockwork.now();
-    // A Redlock server that forgot a hold votes again after the longest lease.
+    // A Redlock server that lost a minimum hold votes again after the maximum lease time.
     boolean forgotten =
         forgotNanos >= 0 && world.clockwork.now() - earlier.releasedNanos > withoutDrift(LONGEST);
     if (earlier.holdConfirmed
@@ -201,7 +201,7 @@ final class LeaseHistory {
     final Lease lease;
     final long grantedFrozen;
 
-    /** Whether the guarantees apply to it; see {@link LeaseHistory#breakPromises}. */
+    /** Whether the guarantees apply to this lease; see {@link LeaseHistory#breakPromises}. */
     boolean promised = true;
 
     boolean lossReported;
@@ -209,7 +209,7 @@ final class LeaseHistory {
     long validNanos;
     long releasedNanos;
 
-    /** Until when its minimum hold lasts at least, and whether the store has confirmed that. */
+    /** The earliest time at which the minimum hold may end. */
     long holdEndNanos;
 
     boolean holdConfirmed;
@@ -219,7 +219,7 @@ final class LeaseHistory {
       this.process = process;
       this.lease = lease;
       this.grantedFrozen = beganFrozen;
-      // The process may have been stopped on the way to its caller.
+      // The lease may already have expired if the process was frozen before it got the reply.
       this.validNanos = lease.isValid() ? world.clockwork.now() : 0;
       this.validUntilClock = endOfValidity();
     }
@@ -228,7 +228,7 @@ final class LeaseHistory {
       return !released && lease.isValid();
     }
 
-    /** An extension never shortens a lease. A jump of the wall clock does, without warning. */
+    /** Records an extension. Keeps the later deadline, since a wall clock jump can shorten it. */
     void noteExtension() {
       long until = endOfValidity();
       if (until - validUntilClock > 0) {
@@ -275,7 +275,7 @@ final class LeaseHistory {
       this.beganFrozen = process.machine.frozenNanos();
     }
 
-    @SuppressWarnings("NullableOptional") // As stages bring it.
+    @SuppressWarnings("NullableOptional") // A failed stage has a null result.
     void onAnswer(@Nullable Optional<Lease> lease, @Nullable Throwable error) {
       world.trace.add(
           process.name,

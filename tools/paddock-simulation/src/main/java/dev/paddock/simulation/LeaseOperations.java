@@ -15,9 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/**
- * What applications do in a lock simulation: acquire, write to the register, extend and release.
- */
+/** Performs the lock operations of a plan: acquire, write to the register, extend and release. */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
 final class LeaseOperations {
   private final World world;
@@ -70,10 +68,7 @@ final class LeaseOperations {
     return step.amount() % 2 == 0 ? options.renewFor(Duration.ofSeconds(3)) : options;
   }
 
-  /**
-   * Schedules work under a lease. Unless the holder is orderly, it may write long after the lease
-   * has ended.
-   */
+  /** Schedules work under a lease. A badly behaved holder may write long after the lease ends. */
   private void use(LeaseProcess process, Lease lease, boolean orderly) {
     int writes = world.random.nextInt(3);
     for (int i = 0; i < writes; i++) {
@@ -104,7 +99,7 @@ final class LeaseOperations {
     lease.releaseAfter(delay).whenComplete(onResult);
   }
 
-  /** Completes only if the lease is granted. */
+  /** Acquires with a long wait. The future completes only if the lease is granted. */
   CompletableFuture<Lease> acquirePatiently(LeaseProcess process) {
     LeaseOptions options =
         LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).waitTime(LONGEST.multipliedBy(3));
@@ -113,7 +108,7 @@ final class LeaseOperations {
     return granted;
   }
 
-  /** The lease is renewed, so that it outlasts the other processes' attempts. */
+  /** Tries once. The lease is renewed, so that it outlasts the other processes' attempts. */
   CompletableFuture<Optional<Lease>> acquireWithoutWaiting(LeaseProcess process) {
     return acquire(process, LeaseOptions.defaults().leaseTime(LONGEST).renewUntilReleased());
   }

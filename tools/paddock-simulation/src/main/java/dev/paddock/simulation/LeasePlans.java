@@ -39,7 +39,7 @@ final class LeasePlans {
 
   private LeasePlans() {}
 
-  /** Draws a plan. One in four Redlock plans starts with a rolling outage. */
+  /** Generates a plan. One in four Redlock plans starts with a rolling outage. */
   static Plan draw(long seed, SplittableRandom random, int processes, int nodes, boolean redlock) {
     Plan plan = Plan.draw(random.split(), OPERATIONS, FAULTS, processes, nodes);
     if (redlock && new SplittableRandom(~seed).nextInt(4) == 0) {

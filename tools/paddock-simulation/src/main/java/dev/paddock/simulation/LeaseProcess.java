@@ -71,7 +71,7 @@ final class LeaseProcess {
     return requireNonNull(lock);
   }
 
-  /** Its connection to the fenced register, once it is open. */
+  /** Returns the connection to the fenced register. The process must be open. */
   Wire registerWire() {
     return requireNonNull(registerWire);
   }

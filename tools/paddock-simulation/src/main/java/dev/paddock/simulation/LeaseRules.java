@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What one server may do with one lease, by a book of its own. */
+/** Checks the lock scripts on one server against an independent record of holders and tokens. */
 final class LeaseRules {
   private final World world;
   private final InMemoryRedis server;
@@ -28,10 +28,10 @@ final class LeaseRules {
   private boolean lost;
 
   /**
-   * Makes the book.
+   * Creates the checks for one lock key.
    *
-   * @param ttlMaxMillis the longest TTL that an owner's lease may have
-   * @param single whether this server alone grants leases, and so its tokens are the lease's
+   * @param ttlMaxMillis returns the longest TTL that an owner's lease may have
+   * @param single false for a Redlock server, whose tokens are only votes and are not checked
    */
   LeaseRules(
       World world,
@@ -56,13 +56,13 @@ final class LeaseRules {
     holder = null;
   }
 
-  /** Who holds it here, by what the server has. */
+  /** Returns the owner that this server has stored, or an empty string. */
   String holderNow() {
     KeyState state = server.state(key);
     return state == null ? "" : state.fields().getOrDefault("o", "");
   }
 
-  /** When it ends here unless it is extended, in the server's milliseconds. */
+  /** Returns when the lease expires on this server's clock, or 0 if there is no lease. */
   long endsMillis() {
     KeyState state = server.state(key);
     return state == null ? 0 : server.clockMillis() + state.ttlMillis();
@@ -168,7 +168,7 @@ final class LeaseRules {
     if (!single || had.equals(owner)) {
       return;
     }
-    // Where the counter was lost and the clock set back, nothing says what there was before.
+    // Tokens may go back if the server both lost its counter and had a clock jump.
     if (token <= greatest && !(lost && stepped)) {
       world.violate(
           token == greatest ? Invariant.I2 : Invariant.I3,

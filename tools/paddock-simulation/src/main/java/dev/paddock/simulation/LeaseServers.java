@@ -41,7 +41,7 @@ final class LeaseServers {
   private static final StoreKey EPOCH = StoreKey.of("pdk:{redlock}:e");
   static final StoreKey COUNTERS = StoreKey.of("pdk:{redlock}:c");
 
-  /** The counter of the one lease, and a few that stand for the thousand of the others. */
+  /** The counter buckets to keep: the lock's own, and a few that represent the other thousand. */
   static final Set<String> BUCKETS = Set.of("858", "0", "1", "2", "500", "1023");
 
   final boolean redlock;
@@ -49,7 +49,7 @@ final class LeaseServers {
   private final World world;
   private final List<InMemoryRedis> servers;
 
-  /** For each server; null until the lock's key is known. */
+  /** The checks for each server. An element is null until the lock's key is known. */
   private final List<@Nullable LeaseRules> rules = new ArrayList<>();
 
   private final Map<String, Long> releaseDelays = new HashMap<>();
@@ -61,7 +61,7 @@ final class LeaseServers {
     this.nodes = nodes;
     servers = world.servers.subList(0, nodes);
     for (int i = 0; i < nodes; i++) {
-      // The key of a lease on one server is known from the first request for it.
+      // On a single server, the lock's key is taken from the first request.
       rules.add(redlock ? rules(i, StoreKey.of("pdk:{redlock}:l:" + NAME)) : null);
     }
   }
@@ -123,7 +123,7 @@ final class LeaseServers {
     int votes = 0;
     for (int i = 0; i < nodes; i++) {
       LeaseRules checker = rules.get(i);
-      // One that forgot the lease must not vote for another until the lease is over.
+      // A server that lost its data counts too, because it must not vote until the lease ends.
       if ((checker != null && checker.holderNow().equals(owner)) || (redlock && !isVoting(i))) {
         votes++;
       }
@@ -199,7 +199,7 @@ final class LeaseServers {
    * run.
    */
   private static final class Bootstrapped {
-    /** Empty if the bootstrap failed, as it may where the protocol is broken on purpose. */
+    /** One snapshot per server, or none if the bootstrap failed, as it may under a mutation. */
     static final List<InMemoryRedis.Saved> SERVERS = bootstrap();
 
     private static List<InMemoryRedis.Saved> bootstrap() {

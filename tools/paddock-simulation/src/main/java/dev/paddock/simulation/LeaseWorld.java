@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes that compete for a lease, on one Redis or on several independent ones, and write under
- * it to a fenced register on a server of its own, whether they still hold it or not.
+ * Simulates processes that compete for a lock on one Redis or a Redlock group. Current and former
+ * holders write to a fenced register on a separate server.
  */
 final class LeaseWorld extends World {
   private static final int PROCESSES = 3;
@@ -85,7 +85,7 @@ final class LeaseWorld extends World {
       history.checkValidity();
     }
 
-    /** Looks again when the server's record will just have ended. */
+    /** Schedules another validity check for just after the lease expires on this server. */
     private void probe(LeaseRules rules) {
       long left = rules.endsMillis() - servers.get(server()).clockMillis();
       if (left > 0) {
@@ -110,8 +110,8 @@ final class LeaseWorld extends World {
   }
 
   /**
-   * A write is one only if it takes effect once: the same holder may write again before the first
-   * write is answered, and then the first one's repetition would undo the second.
+   * Never duplicates a fenced write. Its holder may write again before the first write is answered,
+   * and a duplicate of the first would then undo the second.
    */
   @Override
   boolean mayArriveTwice(RedisRequest request) {
@@ -154,10 +154,10 @@ final class LeaseWorld extends World {
   @Override
   boolean maySuffer(Step step) {
     return switch (step.kind()) {
-      // One server at a time: more than a minority takes a bootstrap.
+      // Fail one server at a time, because Redlock needs a new bootstrap if a majority fails.
       case RESTART, RESTART_LOST, ROLLED_BACK, FLUSHALL ->
           !lockServers.redlock || lockServers.allVote();
-      // An evicting server is none that a majority may count on, and is refused.
+      // Redlock rejects servers that evict keys.
       case EVICTION -> !lockServers.redlock;
       default -> true;
     };
@@ -197,7 +197,7 @@ final class LeaseWorld extends World {
     new LeaseFinalChecks(this, processes, lockServers, operations, history, register).run();
   }
 
-  /** How many leases were granted: worlds in which nobody gets one show nothing. */
+  /** Returns the number of leases granted, so that tests can detect runs that checked nothing. */
   int grants() {
     return history.grants();
   }

@@ -16,9 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks, after the faults of a run, one way in which a load limit must let loads through (I20).
- */
+/** Checks that loads make progress under a load limit (I20), in one randomly chosen scenario. */
 @SuppressWarnings("FutureReturnValueIgnored") // Pod.call checks that calls are answered.
 final class LimitProgress {
   private static final Duration QUERY = Duration.ofMillis(20);
@@ -69,7 +67,7 @@ final class LimitProgress {
         "a load that needs a dead process's permit");
   }
 
-  /** Every permit goes to a load that needs a key which may be queued in another process. */
+  /** Gives every permit to a load whose nested load may be queued in another process. */
   private void nestedLoads() {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (int i = 0; i <= permits; i++) {
@@ -89,7 +87,7 @@ final class LimitProgress {
     expect(calls, Duration.ofSeconds(2), "nested loads");
   }
 
-  /** A caller must not wait for another process's backlog, nor for anyone's refreshes. */
+  /** Checks that a caller waits neither for another process's backlog nor for any refreshes. */
   private void foregroundFirst() {
     Duration slow = Duration.ofMillis(200);
     Pod busy = world.pods.get(0);

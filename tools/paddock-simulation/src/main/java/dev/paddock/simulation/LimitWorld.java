@@ -26,7 +26,7 @@ final class LimitWorld extends FleetWorld {
   private static final int OUTER = 0;
   private static final int INNER = 1;
 
-  /** The cache without drawn options. */
+  /** The index of the cache that has no random options. */
   static final int PLAIN = 2;
 
   final LoadLimit limit;
@@ -89,7 +89,7 @@ final class LimitWorld extends FleetWorld {
     }
   }
 
-  /** Few inner keys are in demand at a time, so nested loads wait for other processes. */
+  /** Picks a key. Few inner keys are in use at once, so nested loads wait for other processes. */
   private String key(int level) {
     return level == OUTER
         ? "outer" + random.nextInt(keys)
@@ -176,7 +176,7 @@ final class LimitWorld extends FleetWorld {
   void checkRecovery(long healedNanos) {
     pause(Duration.ofSeconds(10));
     within(Duration.ofMinutes(1), count::isIdle);
-    // A per-process limit would be the bottleneck instead.
+    // Skip the progress checks if a per-process limit would be the bottleneck.
     if (!isOver() && !draws.used().contains("Builder.maxConcurrentLoads")) {
       new LimitProgress(this).check();
       if (!isOver() && limit.permits() > 1) {

@@ -14,13 +14,12 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a history could have come from one thing that does one operation at a time, each at some
- * moment between its call and its answer: the search of Wing and Gong (1993), with the memory of
- * Lowe (2017) of what has been tried. An operation without an answer may have happened at any time
- * after its call, or not at all.
+ * Checks whether a history is linearizable, using the search of Wing and Gong (1993) with the
+ * memoization of Lowe (2017). An unanswered operation may take effect at any time after its call,
+ * or never.
  */
 final class Linearizability {
-  /** Longer histories would take too long; they are cut. */
+  /** Longer histories are not checked, because the search would take too long. */
   private static final int OPERATIONS_MAX = 40;
 
   private static final int STATES_MAX = 200_000;
@@ -28,14 +27,10 @@ final class Linearizability {
   private Linearizability() {}
 
   /**
-   * An operation.
+   * An operation on a state of type {@code S}, which must implement {@code equals}.
    *
-   * @param what for messages
-   * @param callNanos when it was called
-   * @param answerNanos when it was answered; the greatest number if it was not
-   * @param step from the state before it to the state after it, null if the answer does not go with
-   *     the state before
-   * @param <S> a state, with equality
+   * @param answerNanos when it was answered, or Long.MAX_VALUE if it never was
+   * @param step returns the next state, or null if the answer is impossible in the given state
    */
   record Operation<S>(
       String what, long callNanos, long answerNanos, BiFunction<S, Boolean, @Nullable S> step) {
@@ -44,7 +39,7 @@ final class Linearizability {
     }
   }
 
-  /** Returns null if there is such an order, else the operations in the order of their calls. */
+  /** Describes the history if it is not linearizable. Returns null if it is, or is too complex. */
   static <S> @Nullable String check(S initial, List<Operation<S>> history) {
     List<Operation<S>> operations = new ArrayList<>(history);
     operations.sort(Comparator.comparingLong(Operation::callNanos));
@@ -100,7 +95,7 @@ final class Linearizability {
           continue;
         }
         S next = operation.step().apply(state, operation.isOpen());
-        // What may have been left out and changes nothing is left out.
+        // Skip impossible operations, and unanswered ones that would change nothing.
         if (next == null || (operation.isOpen() && next.equals(state))) {
           continue;
         }

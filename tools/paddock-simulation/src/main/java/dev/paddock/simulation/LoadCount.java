@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Counts the queries that the source is running (I19). A load is exempt only if a permit may have
- * been lost: its process went a lease without reaching Redis, or Redis lost its data.
+ * been lost: its process did not reach Redis for a whole lease time, or Redis lost its data.
  */
 final class LoadCount {
   private final FleetWorld world;
@@ -39,7 +39,7 @@ final class LoadCount {
       this.pod = pod;
       this.what = what;
       queryEndsNanos = world.clockwork.now() + query.toNanos();
-      // A load that hangs loses its permit after three times maxLoadTime, on a drifting clock.
+      // A hung load loses its permit after three times maxLoadTime, less a margin for drift.
       abandonedNanos =
           world.clockwork.now() + pod.cache().configuration().maxLoadTime().toNanos() * 29 / 10;
     }
@@ -97,7 +97,7 @@ final class LoadCount {
     return load;
   }
 
-  /** Redis has executed a report of this process. A repeated or overtaken one renews nothing. */
+  /** Records a renewal of a process's permits. Ignores duplicate and out-of-order requests. */
   void reported(Pod pod, long sequence) {
     exemptLapsed();
     renewals.merge(
@@ -117,7 +117,7 @@ final class LoadCount {
     }
   }
 
-  /** Redis has lost its permits, which their holders may use for one more lease. */
+  /** Exempts loads for one lease time, in which holders may still use permits that Redis lost. */
   void permitsLost() {
     exemptFor(limit.leaseTime());
   }
@@ -131,7 +131,7 @@ final class LoadCount {
     return loads.stream().allMatch(load -> load.pod.machine.isDead());
   }
 
-  /** The most queries at once since the last call, exempt or not. */
+  /** Returns and resets the peak number of concurrent queries, including exempt ones. */
   int takePeak() {
     int taken = peak;
     peak = 0;

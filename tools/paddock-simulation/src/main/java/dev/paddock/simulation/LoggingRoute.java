@@ -24,7 +24,7 @@ final class LoggingRoute implements DeliveryRoute {
 
   final ChangeLog log;
 
-  /** Whether it has delivered a row that the log cannot know of yet. */
+  /** Whether this process has delivered a change while the log was unavailable. */
   boolean hasUnloggedChange;
 
   private final World world;
@@ -38,7 +38,7 @@ final class LoggingRoute implements DeliveryRoute {
     this.log = ChangeLog.open(pod.paddock(), sharded, failure -> false);
   }
 
-  /** The server has executed a command of this process. */
+  /** Counts a command of this process that the server has executed. */
   void onExecuted(String command) {
     if (command.equals("GET")) {
       reads++;

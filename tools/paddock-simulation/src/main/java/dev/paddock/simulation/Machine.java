@@ -11,8 +11,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * What one simulated process lives in: clocks that may be wrong, timers, an executor, and the whims
- * of an operating system that stops it between any two of its steps or for good.
+ * The environment of one simulated process: clocks that may be skewed, timers and an executor. The
+ * process can be frozen or killed between any two tasks.
  */
 final class Machine implements Environment {
   /** 2026-01-01T00:00:00Z, an arbitrary start. */
@@ -33,16 +33,11 @@ final class Machine implements Environment {
   private long frozenNanos;
   private boolean dead;
 
-  /**
-   * Makes it.
-   *
-   * @param rate how fast its clocks go; 1 for right
-   * @param wallOffsetMillis how far its wall clock is ahead
-   */
+  /** Creates a machine whose clocks run at {@code rate} times the true speed. */
   Machine(Clockwork clockwork, SplittableRandom random, double rate, long wallOffsetMillis) {
     this.clockwork = clockwork;
     this.random = random;
-    // Any origin, so that code which compares readings instead of differences is found out.
+    // A random origin exposes code that compares nanoTime values instead of their differences.
     this.nanoOrigin = random.nextLong();
     this.rate = rate;
     this.wallOffsetMillis = wallOffsetMillis;
@@ -76,7 +71,7 @@ final class Machine implements Environment {
             () ->
                 enter(
                     () -> {
-                      // Called off while the process was stopped, it never runs.
+                      // The timer may have been cancelled while this task was held back.
                       if (!over[0]) {
                         over[0] = true;
                         pendingTimers--;
@@ -98,7 +93,7 @@ final class Machine implements Environment {
     return executor;
   }
 
-  /** Something reaches the process: a reply, a message, a task, a timer. */
+  /** Queues the handling of a reply or message as a task of this process. */
   void receive(Runnable step) {
     enter(step, "network");
   }
@@ -127,14 +122,13 @@ final class Machine implements Environment {
     step.run();
   }
 
-  /** Stops it before the so-manieth step from now. */
+  /** Freezes the process for the given time, after it has run {@code steps} more tasks. */
   void freezeAt(int steps, long nanos, Consumer<String> told) {
     stepsToFreeze = steps;
     freezeNanos = nanos;
     onFreeze = told;
   }
 
-  /** Stops it now. */
   void freeze(long nanos) {
     if (isFrozen() || dead) {
       return;
@@ -144,7 +138,7 @@ final class Machine implements Environment {
     clockwork.after(nanos, this::thaw);
   }
 
-  /** Lets it go on. */
+  /** Resumes the process, and cancels a freeze that has not started yet. */
   void thaw() {
     stepsToFreeze = -1;
     if (!isFrozen()) {
@@ -163,12 +157,12 @@ final class Machine implements Environment {
     return frozenSinceNanos >= 0;
   }
 
-  /** For how long it has been stopped in all. */
+  /** Returns the total time for which the process has been frozen. */
   long frozenNanos() {
     return frozenNanos + (isFrozen() ? clockwork.now() - frozenSinceNanos : 0);
   }
 
-  /** Ends it in the middle of whatever it does: nothing of it ever runs again. */
+  /** Kills the process. None of its tasks or timers will run again. */
   void kill() {
     dead = true;
     held.clear();

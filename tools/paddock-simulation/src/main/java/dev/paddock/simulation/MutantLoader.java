@@ -26,7 +26,7 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** Loads all of Paddock once more, with one class or script of it changed. */
+/** Loads a second copy of Paddock, in which one class or script is mutated. */
 final class MutantLoader extends ClassLoader {
   private static final String OURS = "dev.paddock.";
 

@@ -7,15 +7,14 @@ package dev.paddock.simulation;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What runs inside the loader of a mutant; everything passes in and out as text and numbers. */
+/** The entry point inside a {@link MutantLoader}. Only JDK types can cross that boundary. */
 public final class MutantRun {
   private MutantRun() {}
 
   /**
-   * Runs worlds until an invariant falls.
+   * Runs seeds until an invariant is violated.
    *
-   * @return the name of the invariant, the seed, the number of worlds and what was seen; empty if
-   *     none fell
+   * @return the invariant, the seed, the number of runs and a description; empty if all passed
    */
   public static List<String> run(List<String> worlds, long first, long count, int threads) {
     Simulator simulator =

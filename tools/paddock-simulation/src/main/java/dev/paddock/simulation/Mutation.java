@@ -12,19 +12,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A deliberate break of the protocol, made in a copy of a source.
+ * A deliberate bug that the simulation must detect. It is applied to a copy of a source file.
  *
- * @param name short, for the command line
- * @param what what is wrong then
- * @param file the source, from the repository's root
- * @param edits what to replace by what, each in exactly one place
- * @param worlds where it shows
+ * @param what a description of the bug
+ * @param file the source file, relative to the repository's root
+ * @param worlds the worlds in which to look for the bug
  */
 record Mutation(String name, String what, String file, List<Edit> edits, List<Worlds> worlds) {
   static final String REDIS = "paddock-redis/src/main/resources/dev/paddock/redis/";
   static final String ENGINE = "paddock-core/src/main/java/dev/paddock/internal/";
 
-  /** One change of a text. */
+  /** A text replacement. {@code from} must occur exactly once in the file. */
   record Edit(String from, String to) {}
 
   /** Returns the changed source. */
@@ -52,7 +50,7 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
     return file.endsWith(".lua");
   }
 
-  /** The name of the class, or of the resource. */
+  /** Returns the name of the mutated class or resource. */
   String target() {
     String path = file.substring(file.indexOf("/src/main/") + "/src/main/".length());
     return isScript()
@@ -68,7 +66,6 @@ record Mutation(String name, String what, String file, List<Edit> edits, List<Wo
     return new Mutation(name, what, file, List.copyOf(edits), List.of(world));
   }
 
-  /** All of them. */
   static List<Mutation> all() {
     return Stream.of(
             protocol(),

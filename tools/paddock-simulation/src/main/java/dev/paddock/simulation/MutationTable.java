@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the mutations and tells what caught each. */
+/** Runs the mutations, and reports which invariant caught each. */
 final class MutationTable {
-  /** So many worlds a mutation has to be caught within; the seeds are always the same. */
+  /** A mutation must be caught within this many runs, which always use the same seeds. */
   static final int WORLDS_MAX = 10_000;
 
   private static final long FIRST_SEED = 1;
@@ -30,15 +30,10 @@ final class MutationTable {
     this.json = json;
   }
 
-  /** How one ended: empty if it was not caught, see {@link MutantRun#run}. */
+  /** A mutation and the result of {@link MutantRun#run}, which is empty if it was not caught. */
   record Row(Mutation mutation, List<String> caught) {}
 
-  /**
-   * Runs them.
-   *
-   * @param only the name of the one to run; null for all
-   * @return the exit code
-   */
+  /** Runs the named mutation, or all if {@code only} is null, and returns the exit code. */
   int run(@Nullable String only, int threads) throws Exception {
     if (!Files.isDirectory(home.resolve("paddock-core"))) {
       throw new IOException(home.toAbsolutePath() + " is not the repository: give it with --home");

@@ -12,9 +12,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/**
- * Between processes and servers: delays, losses, cuts. A connection keeps the order unless told.
- */
+/** Delays, drops and duplicates messages. They stay in order unless the plan reorders them. */
 final class Network {
   private static final long USUAL_MICROS = 100;
 
@@ -54,7 +52,7 @@ final class Network {
     down = new int[servers];
     for (Kind kind :
         new Kind[] {Kind.SLOW, Kind.LOST_REQUEST, Kind.LOST_REPLY, Kind.BROKEN, Kind.DUPLICATE}) {
-      // Most of what arrives twice changes nothing: more of it, to meet what does.
+      // Most duplicates are harmless, so inject more of them to find those that are not.
       rates.put(kind, plan.rate(kind) * (kind == Kind.DUPLICATE ? 3 : 1));
     }
   }
@@ -68,7 +66,7 @@ final class Network {
     linkDelay[process][server] = nanos;
   }
 
-  /** Holds back all requests for that long. */
+  /** Holds back all requests for the given time. */
   void stall(long nanos) {
     stalledUntil = Math.max(stalledUntil, clockwork.now() + nanos);
   }
@@ -85,12 +83,12 @@ final class Network {
     absent = -1;
   }
 
-  /** From now on no message reaches a subscriber; all else does. */
+  /** Drops all further pub/sub messages. Requests and replies are unaffected. */
   void dropHints() {
     hintless = true;
   }
 
-  /** Until when messages of before are on their way, whatever happens from now on. */
+  /** Returns the time by which all ordered messages that are in transit will have arrived. */
   long quietNanos() {
     long last = 0;
     for (int process = 0; process < requestOrder.length; process++) {
@@ -102,7 +100,7 @@ final class Network {
     return last;
   }
 
-  /** Whether all is well from now on. */
+  /** Sets whether random network faults are switched off. */
   void calm(boolean well) {
     calm = well;
   }
@@ -134,9 +132,9 @@ final class Network {
   }
 
   /**
-   * Decides about one message.
+   * Decides how one message is delivered.
    *
-   * @param isRepeatable tells whether it may arrive once more after its sender was answered
+   * @param isRepeatable whether a duplicate may arrive even after the sender has its reply
    */
   RequestFate fate(int process, int server, RedisRequest request, BooleanSupplier isRepeatable) {
     boolean message = request.name().equals("MESSAGE");
@@ -177,8 +175,8 @@ final class Network {
     if (!calm && fate.executed() && strikes(Kind.DUPLICATE)) {
       boolean repeatable = isRepeatable.getAsBoolean();
       long after = repeatable ? random.nextLong(300_000_000) : back / 2;
-      // A server that does not know the script refuses it; a second arrival that finds it known
-      // would act on behalf of a sender that has been told so, and sends the script itself.
+      // Never duplicate an EVALSHA that gets NOSCRIPT. The sender falls back to EVAL, so the
+      // duplicate could run although its sender was told that it had not.
       boolean refused = request.name().equals("EVALSHA") && request.script() == null;
       if (!refused && (repeatable || fate.answer() == RequestFate.Answer.REPLY)) {
         fate = fate.repeated(Duration.ofNanos(after));

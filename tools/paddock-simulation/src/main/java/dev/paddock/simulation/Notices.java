@@ -11,7 +11,7 @@ import dev.paddock.ConfirmLoads;
 import java.util.ArrayList;
 import java.util.List;
 
-/** When Redis has reported plain deletes of one key, and so which processes have it in doubt. */
+/** Tracks which processes have a key in doubt: for an hour after Redis reports a plain delete. */
 final class Notices {
   static final long DOUBT_NANOS = 3_600 * SECOND;
 
@@ -32,7 +32,7 @@ final class Notices {
     }
   }
 
-  /** Whether the key is in doubt for certain. A reply takes a moment, and a fault can lose it. */
+  /** Returns whether the key is certainly in doubt, allowing for a delayed or lost reply. */
   boolean isInDoubt(int process, long time) {
     return setting == ConfirmLoads.ALWAYS
         || notices.stream()

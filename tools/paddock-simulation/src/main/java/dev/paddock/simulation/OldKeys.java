@@ -14,10 +14,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** How many rounds of {@link Saves} have left a value in Redis that is older than its row. */
+/**
+ * Counts the rounds of {@link Saves} after which Redis still holds an outdated value 30 s later.
+ *
+ * <p>{@code OldKeysTest} runs 80 seeds, and requires no more old keys than the control for each
+ * pattern. For repeated saves and deletes before a commit together, it allows half as many, and a
+ * fifth as many where a caller missed after the last change.
+ */
 final class OldKeys {
   /**
-   * The counts of some rounds.
+   * The totals over a number of rounds.
    *
    * @param despiteMiss the old keys for which a caller missed after the last change of the row
    */

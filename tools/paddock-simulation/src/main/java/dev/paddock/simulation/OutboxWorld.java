@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
 class OutboxWorld extends FleetWorld {
   static final Duration RECOVERY = Duration.ofSeconds(5);
 
-  /** Longer than any rollback reaches. */
+  /** How long delivered rows are kept. No simulated rollback of Redis goes back further. */
   private static final Duration RETENTION = Duration.ofSeconds(8);
 
   final Source source;
   private final Map<Pod, SimulatedOutbox> outboxes = new HashMap<>();
   private final SimulatedOutboxTable table;
 
-  /** The processes from this slot on relay rows of a cache that they have not built. */
+  /** The number of processes that use the cache. Any other process only relays its outbox rows. */
   final int users;
 
   private long databaseUpNanos;
@@ -72,7 +72,7 @@ class OutboxWorld extends FleetWorld {
     pod.caches.add(source.build(pod, paddock.cache(pod.slot < users ? "c" : "other", codec)));
   }
 
-  /** Without a route, rows are delivered as in plain JDBC. */
+  /** Returns the process's delivery route, or null to deliver rows as with plain JDBC. */
   @Nullable DeliveryRoute routeOf(Pod pod) {
     return null;
   }
@@ -81,7 +81,7 @@ class OutboxWorld extends FleetWorld {
     source.read(pod, step);
   }
 
-  /** Runs once every row has had the time to be delivered. */
+  /** Checks that no read is stale. It runs once all rows have had time to be delivered. */
   void checkFreshness() {
     source.rows.forEach(row -> row.truth.returned(row.truth.begin()));
     source.readAll(pods.subList(0, users));

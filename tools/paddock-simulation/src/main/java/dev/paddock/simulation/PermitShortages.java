@@ -14,7 +14,23 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The periods in which Redis gave some process fewer permits than it had asked for. */
+/**
+ * Tracks the periods in which Redis gave some process fewer permits than it asked for. The checks
+ * cannot see which load is queued, so during a shortage they relax these invariants:
+ *
+ * <ul>
+ *   <li>I25, I28: A caller may get a {@code TooManyLoadsException}, or a timeout before its key
+ *       counts as overloaded. I45 and I47 apply instead.
+ *   <li>I26, I27, I29: Neither the length of a wait is checked, nor whether a hedge has just asked
+ *       Redis, because even a bypassing or hedging caller has to queue. In an outage, I44 applies
+ *       instead.
+ *   <li>I10: A second load is allowed if the key has had a write, a slow load, a load that stored
+ *       nothing, or a cancelled caller. A queued load may start long after the event that allowed
+ *       it.
+ *   <li>I27: A value need not be stored if its key was written during the shortage. A queued load
+ *       already has its lease, which the write revokes.
+ * </ul>
+ */
 final class PermitShortages {
   private record Period(long from, long to) {}
 
@@ -22,7 +38,7 @@ final class PermitShortages {
   private final Set<String> wanting = new HashSet<>();
   private long since = NEVER;
 
-  /** Takes a {@code PERMITS} request and its reply. */
+  /** Records a {@code PERMITS} request and its reply. */
   void after(RedisRequest request, @Nullable Object reply, long now) {
     int wanted = Integer.parseInt(Texts.arg(request, 0).split(" ", -1)[6]);
     if (wanted > Integer.parseInt(Texts.words(reply).get(3))) {
@@ -40,7 +56,7 @@ final class PermitShortages {
         || periods.stream().anyMatch(each -> each.from <= to + SLACK && each.to >= from - SLACK);
   }
 
-  /** The earliest time at which a load that starts now may have joined a queue. */
+  /** Returns the earliest time at which a load that starts now may have been queued. */
   long queuedSince(long now) {
     long from = Math.min(since, now);
     for (Period each : periods) {

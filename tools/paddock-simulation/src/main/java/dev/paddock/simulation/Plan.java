@@ -12,20 +12,13 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * What happens in one world, made from its seed: operations and faults with their times. Which
- * kinds of faults there are is drawn first ("swarm testing", Groce et al., ISSTA 2012), so that
- * some worlds have only a few of them, but those often.
- *
- * @param steps in the order of their times
+ * The operations and faults of one run, in time order. The kinds of faults are chosen first ("swarm
+ * testing", Groce et al., ISSTA 2012), so that some runs have only a few kinds, but often.
  */
 record Plan(List<Step> steps) {
   /**
-   * Makes a plan.
-   *
-   * @param operations kinds to choose from; one that is listed twice is chosen twice as often
-   * @param faults kinds that may be switched on
-   * @param processes how many there are
-   * @param servers how many there are
+   * Generates 20 to 60 operations and a random subset of the faults. An operation that is listed
+   * twice is chosen twice as often.
    */
   static Plan draw(
       SplittableRandom random, Kind[] operations, Kind[] faults, int processes, int servers) {
@@ -65,12 +58,12 @@ record Plan(List<Step> steps) {
     return new Plan(List.copyOf(steps));
   }
 
-  /** A few milliseconds or a few seconds: what is shorter and what is longer than a lease. */
+  /** Picks a fault's duration between 1 ms and about 3 s, so it may or may not outlast a lease. */
   private static long spanMicros(SplittableRandom random) {
     return (long) Math.pow(10, 3 + 3.5 * random.nextDouble());
   }
 
-  /** Whether it is there all the time, as often as its amount says. */
+  /** Returns whether a fault occurs at random throughout the run, rather than at a set time. */
   static boolean isRate(Kind kind) {
     return switch (kind) {
       case SLOW,
@@ -105,7 +98,7 @@ record Plan(List<Step> steps) {
     };
   }
 
-  /** This plan with one more step. */
+  /** Returns a copy of this plan with one more step. */
   Plan with(long atMicros, Kind kind, int who, long amount, long spanMicros) {
     Step added = new Step(steps.size(), atMicros, kind, who, amount, spanMicros);
     return new Plan(
@@ -118,7 +111,7 @@ record Plan(List<Step> steps) {
     return steps.stream().anyMatch(step -> step.kind() == kind);
   }
 
-  /** How often a fault strikes that is there all the time; 0 if it is not. */
+  /** Returns the probability of a continuous fault, or 0 if the plan does not contain it. */
   double rate(Kind kind) {
     for (Step step : steps) {
       if (step.kind() == kind) {
@@ -128,7 +121,7 @@ record Plan(List<Step> steps) {
     return 0;
   }
 
-  /** The same with some of the steps only. */
+  /** Returns a copy of this plan with only the given steps. */
   Plan keep(Set<Integer> numbers) {
     return new Plan(steps.stream().filter(step -> numbers.contains(step.number())).toList());
   }

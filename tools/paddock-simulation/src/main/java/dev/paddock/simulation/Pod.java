@@ -30,22 +30,22 @@ final class Pod {
   final String name;
   final Machine machine;
 
-  /** Empty until the process has connected. */
+  /** The process's caches. The list is empty until it has connected. */
   final List<Cache<String, String>> caches = new ArrayList<>();
 
-  /** When a read last went without Redis, and so may have missed another process's write. */
+  /** When a read last failed to reach Redis, and so may have missed another process's write. */
   long degradedNanos = -1;
 
-  /** How many failed invalidations it has queued, or had no room for. */
+  /** The number of failed invalidations that were queued for replay or overflowed the queue. */
   int queued;
 
-  /** Whether it has reported an invalidation that it will not replay. */
+  /** Whether the process has reported an invalidation that it will not replay. */
   boolean dropped;
 
-  /** Whether its replay queue has been full. */
+  /** Whether the replay queue has ever overflowed. */
   boolean overflowed;
 
-  /** The name of its connection. */
+  /** The name of the process's Redis connection. */
   String client = "";
 
   int failedPuts;

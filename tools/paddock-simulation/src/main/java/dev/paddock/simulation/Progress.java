@@ -12,14 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tells how far a run is, and whether it is to end: because its time is over, or because somebody
- * has pressed Ctrl-C. Thread-safe.
- */
+/** Prints progress, and ends the simulation at its time limit or on Ctrl-C. Thread-safe. */
 final class Progress {
   static final long EVERY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** For what is left to do after Ctrl-C: the worlds that run, and the report. */
+  /** How long the JVM waits after Ctrl-C for the current runs and the report. */
   private static final long FAREWELL_SECONDS = 30;
 
   private final long beginNanos = System.nanoTime();
@@ -29,22 +26,13 @@ final class Progress {
   private final CountDownLatch reported = new CountDownLatch(1);
   private volatile boolean interrupted;
 
-  /**
-   * Begins.
-   *
-   * @param limitNanos for how long
-   * @param to where to tell; null for nowhere
-   */
+  /** Starts the clock. Progress is not printed if the writer is null. */
   Progress(long limitNanos, @Nullable PrintWriter to) {
     this.limitNanos = limitNanos;
     this.to = to;
   }
 
-  /**
-   * Tells how far it is if it is time to, and whether it is over.
-   *
-   * @param worlds how many have been run
-   */
+  /** Prints a progress line if one is due, and returns whether the simulation should stop. */
   boolean isOver(LongSupplier worlds) {
     long elapsed = System.nanoTime() - beginNanos;
     long next = nextNanos.get();
@@ -73,19 +61,19 @@ final class Progress {
     return interrupted;
   }
 
-  /** Ends the run soon. */
+  /** Makes the simulation stop after its current runs. */
   void interrupt() {
     interrupted = true;
   }
 
-  /** From now on Ctrl-C ends the run, and the JVM waits for the report. */
+  /** Installs a shutdown hook that stops the simulation and waits for its report. */
   Thread hook() {
     Thread hook =
         new Thread(
             () -> {
               interrupt();
               try {
-                // Past that the JVM ends without a report, as if asked twice.
+                // After this timeout, the JVM exits without a report.
                 boolean unused = reported.await(FAREWELL_SECONDS, TimeUnit.SECONDS);
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -96,13 +84,13 @@ final class Progress {
     return hook;
   }
 
-  /** The report has been printed. */
+  /** Lets the JVM exit, now that the report has been printed. */
   void reported(Thread hook) {
     reported.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // The JVM is ending already, because of Ctrl-C.
+      // The JVM is already shutting down after Ctrl-C.
       return;
     }
   }

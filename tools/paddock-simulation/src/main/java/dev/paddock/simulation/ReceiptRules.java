@@ -17,21 +17,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which loads of one key must be confirmed, and which may be (I35, I42). It follows the key's
- * requests, replies and deletes, and marks each load that offers a value for the rules about
- * callers.
+ * Checks that every shared load of a key in doubt is confirmed, up to the limit on confirming loads
+ * (I42), and that no other load is (I35). It derives one key's state from requests, replies and
+ * deletes, and records it on each {@link TrafficCall} for the other checks.
  */
 final class ReceiptRules {
   private static final int MOST_CONFIRMING_LOADS = 3;
 
-  /** For at least so long, the record of a load that stored nothing stands in for the receipt. */
+  /**
+   * The minimum time for which the lease record of a load that stored nothing acts as a receipt.
+   */
   private static final long GRACE_NANOS = 59 * TrafficHistory.SECOND;
 
   /**
-   * What was true of the key when a process asked to load it.
+   * The state of the key when a process asked to load it.
    *
-   * @param confirmable whether it had no value, and was below the limit of confirming loads
-   * @param inDoubt whether that process had it in doubt
+   * @param confirmable whether the key had no value, and was below the limit on confirming loads
    */
   private record Circumstances(
       boolean confirmable,
@@ -45,7 +46,7 @@ final class ReceiptRules {
   private final String key;
   private final ConfirmLoads setting;
 
-  /** By owner and epoch. */
+  /** The key's state at each lease request, by owner and epoch. */
   private final Map<String, Circumstances> asked = new HashMap<>();
 
   private long receiptEnds;
@@ -67,7 +68,7 @@ final class ReceiptRules {
     unconfirmed = false;
   }
 
-  /** Notes that a plain delete removes the value. */
+  /** Records a plain delete, and returns the kind of value that it removes. */
   Removed deleteValue() {
     deleted = true;
     return unconfirmed ? Removed.UNCONFIRMED_VALUE : Removed.VALUE;
@@ -139,13 +140,13 @@ final class ReceiptRules {
     if (world.history.isCalm(load.loadStart)) {
       checkConfirmation(load, then);
     }
-    // Loads that share a seq are all told that theirs was stored.
+    // Check the stored value, because all loads with one sequence number get the reply STORED.
     if (load.arrival.name().equals(world.valueAt(key))) {
       receiptEnds = TrafficCall.NEVER;
       deleted = false;
       unconfirmed = load.unconfirmed;
       if (!unconfirmed) {
-        // The limit holds for one more delete.
+        // Once reached, the limit on confirming loads also applies after the next delete.
         confirmingLoads =
             then.confirmingLoads == MOST_CONFIRMING_LOADS ? MOST_CONFIRMING_LOADS + 1 : 0;
       }

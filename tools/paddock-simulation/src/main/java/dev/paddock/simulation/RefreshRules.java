@@ -10,11 +10,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** When an adopted value may be refreshed early, and when that refresh may be stored (I24). */
+/** Checks that an adopted value is refreshed only when due, and never after its deletion (I24). */
 final class RefreshRules {
   private final ClaimWorld world;
 
-  /** By the owner of a refresh, when the value that it replaces would have expired. */
+  /** The expiry time of each value that is being refreshed, by the owner of the refresh. */
   private final Map<String, Long> expiries = new HashMap<>();
 
   RefreshRules(ClaimWorld world) {

@@ -19,7 +19,7 @@ final class RollingOutage {
     int holder = random.nextInt(processes);
     int contender = (holder + 1) % processes;
     int first = random.nextInt(servers);
-    // An even amount asks for renewal, and a small one for a short lease.
+    // In LeaseOperations, an even amount enables renewal, and a small one gives a short lease.
     plan = plan.with(0, Kind.ACQUIRE, holder, 2L * random.nextInt(25), 0);
     plan =
         plan.with(

@@ -8,9 +8,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The plans of the worlds {@code deletes} and {@code updates}. A {@code LOOKUP} reads each key
- * once, and the amount of a {@code SAVE} is the number of its key. {@link TrafficShape#plan}
- * describes the other steps.
+ * Generates the plans of the {@code deletes} and {@code updates} worlds.
+ *
+ * <p>Half of the seeds have the load outcomes, transactions and faults of {@code traffic}, and any
+ * setting of {@code confirm-loads}. In {@code deletes}, their method sometimes deletes its own key.
+ * The other half run ordinary traffic with default settings and no faults: 2 to 35 calls per second
+ * on up to three cached keys, with median load times of 30 to 800 ms.
+ *
+ * <p>A {@code LOOKUP} reads each key once, and the amount of a {@code SAVE} is the number of its
+ * key. {@link TrafficShape#plan} describes the other steps.
  */
 final class SavePlans {
   private static final long SECOND = 1_000_000L;
@@ -22,7 +28,7 @@ final class SavePlans {
     return shape.ordinary ? rounds(shape, random) : amidTraffic(shape, random);
   }
 
-  /** Once a minute, each row is saved during a stream of calls. Its key is cached by then. */
+  /** Plans ordinary traffic: once a minute, each cached row is saved during a stream of calls. */
   private static Plan rounds(TrafficShape shape, SplittableRandom random) {
     Plan plan = new Plan(List.of());
     long span = 3 * SECOND + 2_000L * shape.medianMillis;
@@ -37,7 +43,7 @@ final class SavePlans {
     return plan;
   }
 
-  /** Adds saves to any plan of the world {@code traffic}. Half of them meet a herd. */
+  /** Adds saves to a {@code traffic} plan. Half of them coincide with a herd of callers. */
   private static Plan amidTraffic(TrafficShape shape, SplittableRandom random) {
     Plan plan = shape.plan(random);
     long length = plan.steps().get(plan.steps().size() - 1).atMicros();

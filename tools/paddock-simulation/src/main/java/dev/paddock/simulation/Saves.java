@@ -13,22 +13,23 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * A client that knows nothing of Paddock. It changes rows of the source, and deletes their values
- * with a plain {@code DEL}.
+ * Simulates a client without Paddock. Each save changes a row's version and removes its cached
+ * value with a plain {@code DEL}. Consecutive saves are 5 to 200 ms apart, and a delete before a
+ * commit precedes it by 1 to 50 ms.
  */
 final class Saves {
   private static final long MILLI = 1_000_000L;
 
-  /** By then, the calls around a save have been answered. */
+  /** How long after a save its key is inspected. All nearby calls have been answered by then. */
   static final long QUIET_NANOS = 30 * TrafficHistory.SECOND;
 
-  /** How the changes of a row and the deletes of its value follow each other. */
+  /** The possible sequences of row changes and deletes. */
   enum Pattern {
     SINGLE("one save"),
     TWICE("two saves in a row"),
     BURST("three to eight saves in a row"),
     BEFORE_COMMIT("a delete before the commit"),
-    /** The eviction removes the receipt too, so the key is as good as cold. */
+    /** The eviction removes the receipt too, so the key looks as if it had never been cached. */
     AFTER_EVICTION("a save just after an eviction");
 
     final String text;
@@ -67,7 +68,7 @@ final class Saves {
     return versions.getOrDefault(key, 0);
   }
 
-  /** Saves a row in a random pattern, and later notes whether its key is old. */
+  /** Saves a row in a random pattern, and later records whether its cached value is outdated. */
   void begin(String key, SplittableRandom random) {
     Pattern pattern = Pattern.values()[random.nextInt(Pattern.values().length)];
     switch (pattern) {
@@ -88,7 +89,7 @@ final class Saves {
         QUIET_NANOS, () -> oldKeys.add(pattern, isOld(key), isMissedSinceCommit(key)));
   }
 
-  /** Deletes the value alone. A read-only server refuses that. */
+  /** Deletes the value but not its lease record. Does nothing on a read-only server. */
   void delete(String key) {
     if (world.server().isReadOnly()) {
       return;
@@ -98,7 +99,7 @@ final class Saves {
     world.command("DEL", key);
   }
 
-  /** Notes a delete of the value alone, just before it runs. */
+  /** Records a plain delete. Call it just before the command runs. */
   void deleting(String key) {
     Removed removed =
         world.valueAt(key) == null ? Removed.NOTHING : world.receipts(key).deleteValue();
@@ -117,7 +118,7 @@ final class Saves {
     return random.nextLong(5 * MILLI, 200 * MILLI);
   }
 
-  /** Returns the version for a change of any row. */
+  /** Returns a new version number, which is unique across all rows. */
   int nextVersion() {
     return ++lastVersion;
   }

@@ -13,7 +13,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** What the callers of one key may get (I25), and how an overloaded source changes that (I28). */
+/**
+ * Checks which results the callers of one key may share (I25), also under overload (I28).
+ *
+ * <p>I34: A caller that misses after a plain delete never gets an earlier load's value, if the key
+ * had a receipt or was in doubt. This does not hold at the limit on confirming loads, or after a
+ * Redis fault.
+ *
+ * <p>I47: A call that gets no permit may share only the latest timeout of its own process, from a
+ * load with equal arguments. It never shares another tenant's. If it holds a connection, it never
+ * shares the timeout of a load that had none.
+ */
 final class SharingRules {
   private static final int OVERLOAD_LOADS = 5;
   private static final long COMMIT_WAIT = 2 * SECOND;
@@ -77,7 +87,9 @@ final class SharingRules {
     }
   }
 
-  /** The callers that were there before a load get its value, also if Redis refuses it. */
+  /**
+   * Checks that callers that waited from before a load share its value, even if it is not stored.
+   */
   private void checkShared(TrafficCall call) {
     List<TrafficCall> here =
         key.others(call, call.missed, call.loadStart).filter(call::isNear).toList();
@@ -102,7 +114,7 @@ final class SharingRules {
   }
 
   private void checkPassedOn(TrafficCall call, TrafficCall from) {
-    // During a fault, Redis may not hear of a queue.
+    // During a Redis fault, loads may queue without a shortage being recorded.
     boolean queued =
         world.shortages.mayHaveHeldUp(call)
             || (world.limit != null && !history.isCalm(call.answered));
@@ -133,9 +145,10 @@ final class SharingRules {
   }
 
   /**
-   * The latest loads of a call's process that timed out, since another outcome or a long pause.
+   * Returns the latest consecutive timeouts in a call's process. Another outcome or a long pause
+   * ends the streak.
    *
-   * @param surely whether to end the row at what the process may not have noticed
+   * @param surely whether events that the process may not have noticed also end the streak
    */
   private List<TrafficCall> timeoutsInARow(TrafficCall call, long time, boolean surely) {
     List<TrafficCall> row = new ArrayList<>();
@@ -146,7 +159,7 @@ final class SharingRules {
         continue;
       }
       if (load.ending != Ending.TIMED_OUT) {
-        // Another process may hear of it a moment later.
+        // Other processes learn of this outcome after a short delay.
         row.removeIf(timeout -> surely && timeout.loadEnd <= load.released + SLACK);
         break;
       }
@@ -161,7 +174,7 @@ final class SharingRules {
     return row;
   }
 
-  /** Whether the process has a hit, or ten load times without a call, after a timeout. */
+  /** Returns whether a hit, or ten load times without a call, ended the streak after a timeout. */
   private boolean lapses(TrafficCall timeout, long until, boolean surely) {
     long last = timeout.loadEnd;
     long limit = 10 * timeout.loadNanos() + (surely ? -SLACK : SLACK);
@@ -181,7 +194,7 @@ final class SharingRules {
     return until - last > limit;
   }
 
-  /** Whether only the lease can have admitted a load, because its source was overloaded. */
+  /** Returns whether the source was overloaded, so that this load could only run with the lease. */
   private boolean needsLease(TrafficCall load) {
     if (world.shape.tenants || world.shape.perUser || !history.isCalm(load.loadStart)) {
       return false;
@@ -194,7 +207,7 @@ final class SharingRules {
             .noneMatch(call -> call.isNear(load) && hasLostTwoLoads(call, load.loadStart));
   }
 
-  /** After a timeout, a waiter with a connection loads if its process's latest one had none. */
+  /** A waiter that holds a connection does not share the timeout of a load that had none. */
   private boolean cannotShare(TrafficCall waiter, TrafficCall latest) {
     return waiter.transaction != null
         && latest.transaction == null
@@ -206,20 +219,22 @@ final class SharingRules {
                         && load.loadEnd <= waiter.loadStart);
   }
 
-  /** Even under overload, a transaction that holds puts does not wait for another's commit. */
+  /** Even under overload, a transaction with deferred puts does not wait for another's commit. */
   private boolean mayHaveMetCommit(TrafficCall call) {
     return call.holdsPuts
         && key.others(call, call.loadStart - SLACK, call.loadStart)
             .anyMatch(load -> load.transaction != null && load.loadEnd <= call.loadStart);
   }
 
-  /** Even under overload, such waiters share a load beside the lease holder's. */
+  /**
+   * Returns whether two awaited loads were lost, which allows an extra load even under overload.
+   */
   private boolean hasLostTwoLoads(TrafficCall waiter, long time) {
     return waiter.waitsAt(time)
         && key.others(waiter, waiter.missed, time).filter(load -> isLost(load, time)).count() >= 2;
   }
 
-  /** A load whose commit is overdue gives its lease back, like one whose caller has left. */
+  /** Returns whether a load lost its lease by cancellation, invalidation or an overdue commit. */
   private boolean isLost(TrafficCall load, long time) {
     return load.ending == Ending.LEFT
         || key.isInvalidated(load, time)

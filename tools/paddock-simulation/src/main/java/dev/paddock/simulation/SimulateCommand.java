@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code ./paddock simulate}. */
+/** Implements {@code ./paddock simulate}. */
 @Command(
     name = "./paddock simulate",
     mixinStandardHelpOptions = true,
@@ -39,7 +39,7 @@ public final class SimulateCommand implements Callable<Integer> {
   private static final int DEFAULT_MINUTES = 1;
   private static final int MINUTES_MAX = 100_000;
 
-  /** As shells have it: 128 and the number of SIGINT. */
+  /** The exit code after Ctrl-C, which by convention is 128 plus the number of SIGINT. */
   private static final int INTERRUPTED = 130;
 
   @Spec private @Nullable CommandSpec spec;
@@ -112,14 +112,13 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object instead of text.")
   private boolean json;
 
-  /** The entry point. */
   public static void main(String[] args) {
     System.exit(commandLine().execute(args));
   }
 
   static CommandLine commandLine() {
     return new CommandLine(new SimulateCommand())
-        // The script names the repository; whoever says it again means theirs.
+        // The launcher script passes --home, and the user may override it.
         .setOverwrittenOptionsAllowed(true)
         .setParameterExceptionHandler(
             (error, args) -> {
@@ -283,7 +282,7 @@ public final class SimulateCommand implements Callable<Integer> {
     double seconds = progress.seconds();
     List<Found> found = new ArrayList<>();
     for (Found each : simulator.found()) {
-      // Whoever wants an end is shown the whole world: its seed replays it as well.
+      // Skip the slow shrinking after Ctrl-C. The full plan reproduces the violation too.
       found.add(progress.isInterrupted() ? each : Simulator.shrink(each, SHRINK_TRIES));
     }
     if (json) {
@@ -329,7 +328,7 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  /** As JSON. All texts in it are of our own making, or quoted. */
+  /** Formats the results as JSON. */
   static String report(
       long worlds,
       double seconds,

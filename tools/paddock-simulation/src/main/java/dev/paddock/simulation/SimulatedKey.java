@@ -12,7 +12,7 @@ import dev.paddock.internal.client.Placement;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A key that a simulated application has not found, or refreshes. */
+/** A key that a simulated application is loading, after a miss or for an early refresh. */
 record SimulatedKey(
     Cache<?, ?> engine,
     String id,

@@ -17,11 +17,10 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/** Runs worlds, on as many threads as there are processors; each world on one. */
+/** Runs many seeds in parallel, each on a single thread, and shrinks the plans that fail. */
 final class Simulator {
   /**
-   * Injected faults make the engine warn all the time. The field keeps the level from being
-   * collected.
+   * Silenced because faults cause constant warnings. The field keeps the logger from being GCed.
    */
   private static final Logger ENGINE_LOG = Logger.getLogger("dev.paddock");
 
@@ -40,7 +39,6 @@ final class Simulator {
     this.kinds = List.copyOf(kinds);
   }
 
-  /** Runs one world. */
   static World run(Worlds kind, long seed, @Nullable Set<Integer> keep, boolean traced) {
     return run(kind.make(seed, plan -> keep == null ? plan : plan.keep(keep), traced));
   }
@@ -50,15 +48,12 @@ final class Simulator {
     return world;
   }
 
-  /** The kind of the world of a seed: they take turns. */
+  /** Returns the world for a seed. Consecutive seeds cycle through the selected worlds. */
   Worlds kindOf(long seed) {
     return kinds.get((int) Math.floorMod(seed, (long) kinds.size()));
   }
 
-  /**
-   * Runs worlds from a seed on, until a violation is found, the number is reached or the time is
-   * over.
-   */
+  /** Runs up to {@code count} consecutive seeds, stopping at a violation or when time is up. */
   void run(long first, long count, int threads, BooleanSupplier timeIsOver) {
     AtomicLong next = new AtomicLong();
     List<Thread> all = new ArrayList<>();
@@ -158,10 +153,8 @@ final class Simulator {
   }
 
   /**
-   * Cuts a plan down to what the fall of the same invariant needs: leaves out halves, quarters and
-   * so on as long as it still falls (Zeller's delta debugging, 2002, without its complements).
-   *
-   * @param triesMax how many worlds this may take
+   * Shrinks a failing plan. Removes halves, quarters and so on, as long as the same invariant is
+   * still violated (a simplified form of Zeller's delta debugging, 2002).
    */
   static Found shrink(Found from, int triesMax) {
     World whole = from.world().make(from.seed(), plan -> plan, false);

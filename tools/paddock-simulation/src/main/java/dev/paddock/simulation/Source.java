@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The rows behind a cache. Reads them through it, and checks that no result is too old. */
+/** The database rows behind a cache. Reads them through the cache, and checks for stale results. */
 final class Source {
   final List<SourceRow> rows =
       List.of(
@@ -38,7 +38,7 @@ final class Source {
     return rows.get((int) step.amount() % rows.size());
   }
 
-  /** The rows that a write changes, and how it tells the cache. */
+  /** The rows that a write changes, and the cache operation that follows it. */
   record Change(Kind kind, String tag, List<SourceRow> rows) {
     boolean byTag() {
       return kind == Kind.INVALIDATE_TAG || kind == Kind.CLEAR;
@@ -163,7 +163,7 @@ final class Source {
     };
   }
 
-  /** A load reads the source as early as it may, which gives the oldest result. */
+  /** Reads the row at the very start of a load, which is the worst case for staleness. */
   private String query(Pod pod, String key, LoadContext<String, String> context) {
     SourceRow row = rows.stream().filter(each -> each.key.equals(key)).findFirst().orElseThrow();
     if (world.settings.tagged) {

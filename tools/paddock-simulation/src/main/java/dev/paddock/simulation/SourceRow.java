@@ -24,7 +24,7 @@ final class SourceRow {
     return "v" + truth.version() + "#" + key;
   }
 
-  /** The oldest version that the process's own writes allow, whether or not Redis has them. */
+  /** Returns the oldest version that the process's own writes allow, even if Redis missed them. */
   long ownFloor(Pod pod) {
     return ownFloors.getOrDefault(pod, 0L);
   }

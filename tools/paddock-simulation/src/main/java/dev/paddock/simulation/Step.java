@@ -5,14 +5,12 @@
 package dev.paddock.simulation;
 
 /**
- * One thing that a plan holds.
+ * One operation or fault in a plan.
  *
- * @param number its place in the plan, by which it can be kept or left out
- * @param atMicros when
- * @param kind what
- * @param who the process or server it concerns
- * @param amount how much: what that means depends on the kind
- * @param spanMicros for how long
+ * @param number identifies the step in {@code --keep}
+ * @param who the index of the affected process or server
+ * @param amount a parameter whose meaning depends on the kind
+ * @param spanMicros the duration of a fault or of a stream of calls
  */
 record Step(int number, long atMicros, Kind kind, int who, long amount, long spanMicros) {
   Step delayed(long micros) {

@@ -15,7 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What requests and replies say. */
+/** Parses and formats Redis requests and replies, for checks and traces. */
 final class Texts {
   private static final Pattern NAME = Pattern.compile("(?m)^-- ([A-Z_]{3,}): ");
   private static final ThreadLocal<Map<String, String>> NAMES =
@@ -25,7 +25,7 @@ final class Texts {
 
   private Texts() {}
 
-  /** The name of the script that is run, or of the command. */
+  /** Returns the name in the script's opening comment, or else the name of the command. */
   static String name(RedisRequest request) {
     String script = request.script();
     if (script == null) {
@@ -49,7 +49,7 @@ final class Texts {
     return text(request.args().get(index));
   }
 
-  /** A reply as its words; of one string or of several. */
+  /** Splits a reply into its fields, whether it is one string or an array. */
   static List<String> words(@Nullable Object reply) {
     List<String> words = new ArrayList<>();
     if (reply instanceof byte[] bytes) {
@@ -73,7 +73,7 @@ final class Texts {
   }
 
   static String reply(@Nullable Object reply) {
-    // The names that servers give to their runs mean nothing.
+    // Mask the servers' run IDs, which do not depend on the seed.
     return shortened(RUN_ID.matcher(String.join(" ", words(reply))).replaceAll("RUN"), SHOWN_MAX);
   }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 
-/** What happened in a world, in words. */
+/** The human-readable event log of one run. */
 final class Trace {
   private final boolean kept;
   private final Clockwork clockwork;
@@ -20,14 +20,13 @@ final class Trace {
     this.clockwork = clockwork;
   }
 
-  /** Of the world as a whole. */
   void add(String who, Supplier<String> what) {
     if (kept) {
       add(who, "", what.get());
     }
   }
 
-  /** Of a process, with its own wall clock beside the world's. */
+  /** Logs an event of a process, together with the error of its wall clock. */
   void add(String who, Machine machine, Supplier<String> what) {
     if (kept) {
       long wrong = machine.wallMillis() - Machine.WALL_START_MILLIS - clockwork.now() / 1_000_000;

@@ -6,11 +6,11 @@ package dev.paddock.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/** One call of a cached method in a {@link TrafficWorld}, and what became of it. */
+/** The timeline and outcome of one call of the cached method in a {@link TrafficWorld}. */
 final class TrafficCall {
   static final long NEVER = Long.MAX_VALUE / 2;
 
-  /** What the method does after its query, or what happens to its caller. */
+  /** The planned behavior of a call: how its method ends, or how its caller gives up. */
   enum Fate {
     VALUE,
     NULL,
@@ -22,23 +22,23 @@ final class TrafficCall {
     CANCELLATION,
     /** The caller cancels the call. Its load goes on if others wait for it. */
     LEAVES,
-    /** The caller's load stops with it. */
+    /** The caller is interrupted, which also stops its load. */
     INTERRUPT
   }
 
   /** How a load has ended. */
   enum Ending {
     VALUE,
-    /** A null or a vetoed result. */
+    /** The result was null, or was vetoed as by {@code unless}. */
     UNSTORED,
-    /** Also a value whose transaction rolled back. */
+    /** The method threw, or its transaction rolled back. */
     FAILED,
     /** The query timed out or failed to connect. */
     TIMED_OUT,
     LEFT
   }
 
-  /** What a seed decides about a call. The control gets the same arrivals. */
+  /** The inputs of a call, generated from the seed. The control run gets the same ones. */
   record Arrival(
       String name,
       int process,
@@ -53,53 +53,53 @@ final class TrafficCall {
 
   final @Nullable Transaction transaction;
 
-  /** Whether puts of its transaction were waiting for the commit when it began. */
+  /** Whether the call's transaction already had deferred puts when the call began. */
   final boolean holdsPuts;
 
   final long start;
   long missed = NEVER;
 
-  /** When its load may have got the lease, which it keeps while it waits for a permit. */
+  /** The earliest time at which the load may have got its lease, before queuing for a permit. */
   long leased = NEVER;
 
   long loadStart = NEVER;
   long loadEnd = NEVER;
 
-  /** When the load ended, or the transaction that its put waited for. */
+  /** When the load ended or, if its put was deferred, when its transaction ended. */
   long released = NEVER;
 
   long left = NEVER;
   long answered = NEVER;
   @Nullable Ending ending;
 
-  /** The version of the row that its query read. */
+  /** The version of the row that the load's query read. */
   int version;
 
-  /** What its own method returned or threw. */
+  /** The result or exception of this call's own load, if it ran one. */
   @Nullable Object outcome;
 
-  /** What the call returned or threw. */
+  /** The result or exception that the caller received. */
   @Nullable Object answer;
 
   /** Whether Redis had a value of the key shortly after this load's put. */
   boolean stored;
 
-  /** Whether its value was offered to Redis as unconfirmed, so that later callers load again. */
+  /** Whether the value was sent to Redis as unconfirmed, so that later callers load again. */
   boolean unconfirmed;
 
-  /** Whether a plain delete during its load has to keep its value from later callers. */
+  /** Whether later callers must not get this value if a plain delete occurs during the load. */
   boolean guarded;
 
-  /** Whether Redis granted its load with the news of a plain delete. */
+  /** Whether Redis reported a plain delete when it granted this load. */
   boolean followsDelete;
 
-  /** What Redis held shortly after the end of this load's transaction. */
+  /** The value in Redis shortly after this load's transaction ended. */
   @Nullable String cachedAfterEnd;
 
-  /** Whether its process had just asked Redis for the lease when the load began. */
+  /** Whether the process had just asked Redis for the lease when the load began. */
   boolean asked;
 
-  /** Whether its process's latest read had been answered when the load began. */
+  /** Whether the process's latest read from Redis had succeeded when the load began. */
   boolean reading;
 
   TrafficCall(Arrival arrival, @Nullable Transaction transaction, long start) {
@@ -121,7 +121,7 @@ final class TrafficCall {
     return loadStart != NEVER;
   }
 
-  /** Whether it has failed without running its method. */
+  /** Returns whether the call failed without running its method. */
   boolean isTurnedAway() {
     return !loads() && stayed() && answer instanceof Throwable;
   }
@@ -138,7 +138,7 @@ final class TrafficCall {
     return ending == Ending.FAILED || ending == Ending.TIMED_OUT;
   }
 
-  /** Whether its load has failed or was vetoed. */
+  /** Returns whether the load failed, returned null or was vetoed. */
   boolean isInVain() {
     return hasFailed() || ending == Ending.UNSTORED;
   }
@@ -151,7 +151,7 @@ final class TrafficCall {
     return missed <= time && time <= waitEnd();
   }
 
-  /** Whether its load ran, or waited for its commit, at some time in the interval. */
+  /** Returns whether the load ran, or waited for its commit, at any time in the interval. */
   boolean runsWithin(long from, long to) {
     return loadStart <= to && released > from;
   }
@@ -160,7 +160,7 @@ final class TrafficCall {
     return loadEnd - loadStart;
   }
 
-  /** Whether its caller was still there for the answer. */
+  /** Returns whether the caller waited for the result, without being cancelled or interrupted. */
   boolean stayed() {
     return left == NEVER;
   }

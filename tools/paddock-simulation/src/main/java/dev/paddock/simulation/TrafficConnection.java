@@ -37,7 +37,7 @@ final class TrafficConnection extends RedisDeleter {
   private final RedisTransport wire;
 
   TrafficConnection(TrafficWorld world, Pod pod) {
-    // The model refuses a command on keys of several slots.
+    // Act as on a cluster, because InMemoryRedis rejects scripts that span several slots.
     super(new Server(true));
     this.world = world;
     this.wire = new Wire(pod.machine, pod.connection());

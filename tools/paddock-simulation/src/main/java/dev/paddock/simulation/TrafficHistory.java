@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the callers, the source and the writers of a {@link TrafficWorld} have seen. */
+/** Records the calls, writes and Redis faults of a {@link TrafficWorld}, for the final checks. */
 final class TrafficHistory {
-  /** Enough for the few round trips by which a healthy Redis passes news on. */
+  /** The tolerance of timing checks in nanoseconds: a few round trips to a healthy Redis. */
   static final long SLACK = 10_000_000L;
 
   static final long SECOND = 1_000_000_000L;
@@ -26,7 +26,7 @@ final class TrafficHistory {
 
   /** A plain delete, and the kind of value that it has removed. */
   record Delete(long at, Removed removed) {
-    /** A confirming load begins beside its value, a moment after Redis has granted it. */
+    /** Allows slack for a confirming load, which starts slightly after Redis has granted it. */
     boolean mayInvalidate(TrafficCall load, long time) {
       long from = load.loadStart - (removed == Removed.UNCONFIRMED_VALUE ? SLACK : 0);
       return removed != Removed.NOTHING && from <= at && at <= time;
@@ -40,8 +40,8 @@ final class TrafficHistory {
   }
 
   /**
-   * The calls of one key by their start, its loads by their end, its puts and evictions, and its
-   * plain deletes, and the times at which a transaction revoked its leases.
+   * The history of one key. Calls are sorted by start and loads by end. {@code revocations} holds
+   * the times at which a transaction revoked the key's leases.
    */
   record OfKey(
       List<TrafficCall> calls,
@@ -49,7 +49,7 @@ final class TrafficHistory {
       List<Write> writes,
       List<Delete> deletes,
       List<Long> revocations) {
-    /** A revocation also removes the mark of an unconfirmed value, but leaves that value. */
+    /** Returns whether leases were revoked, which also clears a value's unconfirmed mark. */
     boolean isRevoked(long from, long to) {
       return revocations.stream().anyMatch(at -> from <= at && at <= to);
     }
@@ -63,7 +63,8 @@ final class TrafficHistory {
     }
 
     /**
-     * A put leaves the lease alone, so nothing shows it once a plain delete has removed its value.
+     * Returns whether a write outdated a load. A put is ignored if a plain delete removed its
+     * value, because a put does not revoke the lease and so leaves no other trace.
      */
     boolean isOutdated(TrafficCall load, long time) {
       return writes.stream()
@@ -77,7 +78,7 @@ final class TrafficHistory {
           || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time));
     }
 
-    /** The loads of other calls that ran at some time in the interval. */
+    /** Returns the loads of other calls that ran at any time in the interval. */
     Stream<TrafficCall> others(TrafficCall call, long from, long to) {
       return loads.stream().filter(load -> !load.equals(call) && load.runsWithin(from, to));
     }
@@ -85,7 +86,7 @@ final class TrafficHistory {
 
   final List<TrafficCall> calls = new ArrayList<>();
 
-  /** From when on the faults of Redis have no more effect. */
+  /** The time from which Redis faults no longer have any effect. */
   long recovered = NEVER;
 
   /** When the last fault of Redis ended. */
@@ -117,7 +118,7 @@ final class TrafficHistory {
     deletes.computeIfAbsent(key, any -> new ArrayList<>()).add(delete);
   }
 
-  /** The call that has loaded a value; null for a put or a signal. */
+  /** Returns the call that loaded a value, or null if the value came from a put or a signal. */
   @Nullable TrafficCall loadOf(@Nullable Object value) {
     return value instanceof String name ? byName.get(name) : null;
   }
@@ -128,7 +129,7 @@ final class TrafficHistory {
     answers &= fault.kind() == Kind.OOM || fault.kind() == Kind.READONLY;
   }
 
-  /** Whether no fault of Redis can have had an effect at that time. */
+  /** Returns whether the time is before the first Redis fault, or after recovery. */
   boolean isCalm(long time) {
     return time + 2 * SLACK < firstFault || time >= recovered;
   }

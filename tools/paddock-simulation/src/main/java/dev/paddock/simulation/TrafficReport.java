@@ -27,7 +27,7 @@ final class TrafficReport {
     ERRORS(call -> call.stayed() && call.answer instanceof Throwable ? 1 : 0),
     LATENCY(call -> Math.min(call.left, call.answered) - call.start);
 
-    // Each is a lambda without state.
+    // The functions are stateless.
     @SuppressWarnings("ImmutableEnumChecker")
     private final ToLongFunction<TrafficCall> of;
 
@@ -39,7 +39,7 @@ final class TrafficReport {
       return calls.stream().mapToLong(of).sum();
     }
 
-    /** Latency counts if its mean is a tenth and a few round trips above the control's. */
+    /** Compares the totals. Mean latency must exceed the control's by 10% plus 2 ms to be worse. */
     boolean isWorse(List<TrafficCall> calls, List<TrafficCall> control) {
       long margin = this == LATENCY ? total(control) / 10 + calls.size() * SLACK / 5 : 0;
       return total(calls) > total(control) + margin;
@@ -83,14 +83,14 @@ final class TrafficReport {
     }
   }
 
-  /** The sums of one side. */
+  /** The totals over all runs, either with Paddock or of the control. */
   static final class Totals {
     long calls;
     long loads;
     long errors;
     private long nanos;
 
-    /** The number of calls by their latency in milliseconds, which the timeouts bound. */
+    /** A histogram of latencies in milliseconds. The timeouts limit its size. */
     private final TreeMap<Long, Long> latencies = new TreeMap<>();
 
     private void add(List<TrafficCall> run) {

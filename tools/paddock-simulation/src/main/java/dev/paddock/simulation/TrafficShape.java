@@ -12,7 +12,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The application, the source and the plan that a seed draws for a {@link TrafficWorld}. */
+/**
+ * The workload of a {@link TrafficWorld}, generated from the seed.
+ *
+ * <p>It has 1 to 16 processes, streams and herds of calls, and load times that may be heavy-tailed.
+ * It may add evictions, puts, read-only transactions that defer their puts, tenants that share a
+ * signal, and temporary faults of Redis and the source. {@link Fate} lists how a load can end,
+ * apart from a timeout.
+ */
 final class TrafficShape {
   static final List<Kind> SOURCE_FAULTS = List.of(Kind.DATABASE_STALL, Kind.DATABASE_DOWN);
   static final List<Kind> REDIS_FAULTS =
@@ -27,10 +34,10 @@ final class TrafficShape {
   private static final List<ConfirmLoads> SETTINGS =
       List.of(ConfirmLoads.AUTO, ConfirmLoads.AUTO, ConfirmLoads.ALWAYS, ConfirmLoads.NEVER);
 
-  /** Longer than {@link TrafficHistory#SLACK}, so that the checks can tell loads apart. */
+  /** The minimum load time. It exceeds {@link TrafficHistory#SLACK}, so loads can be told apart. */
   static final long SHORTEST_LOAD_NANOS = 20_000_000L;
 
-  /** Whether the run counts old keys. It then has default settings, and only saves and reads. */
+  /** Whether the run has default settings and only saves and reads. Such runs count stale keys. */
   final boolean ordinary;
 
   final ConfirmLoads confirmLoads;
@@ -41,7 +48,7 @@ final class TrafficShape {
   final int processes;
   final int keys;
 
-  /** Whether two tenants share the keys, behind a signalled placement. */
+  /** Whether two tenants store their own values for each key, but share its lease and signal. */
   final boolean tenants;
 
   /** Whether the method has an argument that is not part of its key. */
@@ -65,13 +72,13 @@ final class TrafficShape {
   /** Whether the puts of a transaction wait for its commit. */
   final boolean defersPuts;
 
-  /** How many of three readers have a transaction of their own. */
+  /** The share of readers that run in a transaction, in thirds (0 to 3). */
   final int thirdsInTransactions;
 
-  /** For each key, the fates that its calls draw from. */
+  /** For each key, the outcomes from which each call's is picked at random. */
   private final List<List<Fate>> fates = new ArrayList<>();
 
-  /** If there is one, it makes the plan and the calls. */
+  /** The incident that supplies the plan and the calls, or null for random traffic. */
   final @Nullable Incident incident;
 
   TrafficShape(Incident incident) {
@@ -138,7 +145,7 @@ final class TrafficShape {
     return "c::" + number;
   }
 
-  /** The first key is the hot one. */
+  /** Picks a random key. Key 0 is hot, and gets at least half of the calls. */
   int drawKey(SplittableRandom random) {
     return random.nextBoolean() ? 0 : random.nextInt(keys);
   }
@@ -157,8 +164,8 @@ final class TrafficShape {
   }
 
   /**
-   * A {@code GET} is a stream of calls for the step's span, a {@code GET_MANY} a herd on one key,
-   * and a {@code CHANGE} several transactions that read all keys.
+   * Generates the plan. A {@code GET} is a stream of calls for the step's span, a {@code GET_MANY}
+   * a herd on one key, and a {@code CHANGE} several transactions that read all keys.
    */
   Plan plan(SplittableRandom random) {
     if (incident != null) {
@@ -176,7 +183,7 @@ final class TrafficShape {
     plan = add(plan, random, random.nextInt(3) == 0 ? 1 : 0, length, SOURCE_FAULTS);
     int redisFaults = random.nextInt(3) == 0 ? random.nextInt(1, 3) : 0;
     plan = add(plan, random, redisFaults, length, REDIS_FAULTS);
-    // A fault shows only if there are misses.
+    // Add a clear and a herd to each fault, because a fault matters only if there are misses.
     for (Step step : plan.steps()) {
       if (step.kind().isFault()) {
         plan = plan.with(Math.max(0, step.atMicros() - 1_000), Kind.CLEAR, 0, 0, 0);

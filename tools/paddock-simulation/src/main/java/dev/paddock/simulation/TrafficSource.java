@@ -38,9 +38,9 @@ final class TrafficSource {
   }
 
   /**
-   * Completing the future from outside stops the query.
+   * Starts a query, which the caller can stop by completing the returned future.
    *
-   * @param read reads the row, as the query leaves the queue
+   * @param read reads the row when the query starts to run
    */
   CompletableFuture<Boolean> query(long workNanos, Runnable read) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();

@@ -16,17 +16,17 @@ import java.util.concurrent.CompletableFuture;
 
 /** One database transaction of a {@link TrafficApp}, and what it has done so far. */
 final class Transaction {
-  /** What a transaction does before its first read, to that read's key. */
+  /** The change that a transaction makes to a row before reading it. */
   enum Change {
     NONE,
-    /** It changes the row, and evicts its key through the cache. */
+    /** Changes the row, and evicts its key through the cache. */
     EVICTS,
-    /** It changes the row, and deletes its key with a plain {@code DEL}. */
+    /** Changes the row, and deletes its key with a plain {@code DEL}. */
     DELETES
   }
 
   /**
-   * What a seed decides about a transaction.
+   * The planned behavior of a transaction, generated from the seed.
    *
    * @param mayWrite false if it is read-only
    * @param defersPuts whether its puts wait for the commit
@@ -43,19 +43,19 @@ final class Transaction {
 
   final Script script;
 
-  /** Completes with false at a rollback. */
+  /** Completes with true on commit, and with false on rollback. */
   final CompletableFuture<Boolean> committed = new CompletableFuture<>();
 
-  /** The versions of the rows that it has changed, which only its own queries read. */
+  /** The uncommitted row versions by key, which only this transaction's queries see. */
   final Map<String, Integer> changes = new HashMap<>();
 
   /** The keys whose puts wait for the commit. */
   final Set<String> deferredKeys = new HashSet<>();
 
-  /** The grants of those puts, which its own revocation at the commit spares. */
+  /** The leases of the deferred puts, which are exempt from the revocation at this commit. */
   final List<Grant> deferredGrants = new ArrayList<>();
 
-  /** What a rollback runs, by key. */
+  /** The actions to run on rollback, by key. */
   final Map<String, Runnable> rollbackSteps = new TreeMap<>();
 
   long ended = TrafficCall.NEVER;

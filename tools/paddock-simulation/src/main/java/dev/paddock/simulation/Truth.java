@@ -8,15 +8,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The source of truth of one key, and how old an answer may be: versions that only grow, and the
- * floor that an invalidation which has returned puts under all reads that begin after it.
+ * Tracks the current version of one row, and its <i>floor</i>: the oldest version that a read may
+ * return. A completed invalidation raises the floor for all reads that begin after it.
  */
 final class Truth {
   private long version = 1;
   private long floor;
   private long age;
   private long moment;
-  // Puts that may take effect after what began meanwhile: those under way, and when others ended.
+  // The logical end time of each put, or Long.MAX_VALUE while it may still take effect.
   private final Map<Begun, Long> puts = new HashMap<>();
 
   long version() {
@@ -27,41 +27,41 @@ final class Truth {
     return ++version;
   }
 
-  /** What no read that begins now may fall below. */
+  /** Returns the oldest version that a read starting now may return. */
   long floor() {
     return floor;
   }
 
-  /** How often the server may have got older values back. */
+  /** Returns how often Redis has been rolled back to older data. */
   long age() {
     return age;
   }
 
-  /** An invalidation or a put begins; what is needed to tell its end. */
+  /** The state at the start of an invalidation or put. */
   record Begun(long version, long age, long moment) {}
 
   Begun begin() {
     return new Begun(version, age, ++moment);
   }
 
-  /** A put begins, which may take effect at any time until it has ended. */
+  /** Records the start of a put, which may take effect at any time until it ends. */
   Begun beginPut() {
     Begun begun = begin();
     puts.put(begun, Long.MAX_VALUE);
     return begun;
   }
 
-  /** A put of which nothing is known will not take effect any more. */
+  /** Records that a put can no longer take effect, even if its outcome is unknown. */
   void forgetPut(Begun begun) {
     puts.put(begun, ++moment);
   }
 
-  /** It has returned without an error, and every process goes by it. */
+  /** Records that a write has succeeded, and that every process must now see it. */
   void returned(Begun begun) {
     raise(begun, certain(begun));
   }
 
-  /** What no read may fall below once it goes by an invalidation that has just returned. */
+  /** Ends a write and returns the floor that it guarantees. An older concurrent put lowers that. */
   long certain(Begun begun) {
     if (puts.containsKey(begun)) {
       puts.put(begun, ++moment);
@@ -76,15 +76,15 @@ final class Truth {
     return certain[0];
   }
 
-  /** Every process goes by it from now on. */
+  /** Raises the floor for all processes. */
   void raise(Begun begun, long certain) {
-    // A server that was set back since may not know of it any more.
+    // If Redis was rolled back since the write began, it may have lost the write.
     if (begun.age() == age) {
       floor = Math.max(floor, certain);
     }
   }
 
-  /** The server may hold older values again. */
+  /** Resets the floor, because Redis may hold older values again. */
   void setBack() {
     age++;
     floor = 0;

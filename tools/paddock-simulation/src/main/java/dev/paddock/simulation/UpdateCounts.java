@@ -15,12 +15,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How many {@link Updates} have missed their own change, or left a wrong value in Redis. */
+/**
+ * Counts the {@link Updates} that did not read their own change, or after which Redis holds a wrong
+ * value 30 s later. {@code UpdateCountsTest} runs 20 seeds. After both evictions and deletes, it
+ * requires no more old reads than the control, and fewer wrong keys.
+ */
 final class UpdateCounts {
   record Row(Change change, boolean defersPuts, boolean commits) {}
 
   /**
-   * The counts of some rounds.
+   * The totals over a number of rounds.
    *
    * @param oldReads the rounds in which the transaction read the row without its change
    * @param wrongKeys the rounds that left an old or rolled-back row in Redis

@@ -8,7 +8,7 @@ import static dev.paddock.simulation.Mutation.ENGINE;
 
 import java.util.List;
 
-/** Breaks of the commit rule and of doubt, which the world {@code updates} must notice. */
+/** Mutations of the rules for transactions and keys in doubt, which {@code updates} must detect. */
 final class UpdateMutations {
   private static final String DOUBTS = ENGINE + "load/Doubts.java";
   private static final String RECEIPTS = ENGINE + "load/Receipts.java";

@@ -10,7 +10,24 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.simulation.TrafficCall.Ending;
 
-/** What read-write transactions read of one key, and what others get from them (I38 to I41). */
+/**
+ * Checks the read-write transactions on one key, until the first Redis fault and again after
+ * recovery.
+ *
+ * <ul>
+ *   <li>I38: A transaction that misses a key that it has evicted, or one in doubt, runs its own
+ *       method immediately.
+ *   <li>I39: After its put, an evicting transaction neither reads nor leaves behind the value of a
+ *       load that ended earlier. The same holds if Redis reported a plain delete with its grant.
+ *       Any other transaction's value for a key in doubt replaces those of the loads that began and
+ *       ended before its own.
+ *   <li>I40: A rollback removes the value that its transaction loaded after an eviction, or as the
+ *       last load of a key in doubt.
+ *   <li>I41: No caller that has missed gets the value that a transaction loaded for a key in doubt.
+ *       There is one exception. The commit of an evicting transaction revokes the key's leases,
+ *       which also clears a value's unconfirmed mark, so waiters can then get that value.
+ * </ul>
+ */
 final class UpdateRules {
   private final TrafficWorld world;
   private final TrafficHistory history;
@@ -41,14 +58,12 @@ final class UpdateRules {
     return call.mayWrite() && notices.isInDoubt(call.arrival.process(), time);
   }
 
-  /**
-   * Whether its transaction has evicted the key, or Redis has granted it the load after a delete.
-   */
+  /** Returns whether the load's transaction evicted the key, or its grant reported a delete. */
   private boolean isKnownWriter(TrafficCall load) {
     return load.hasEvicted() || (load.followsDelete && isInDoubt(load, load.missed));
   }
 
-  /** Only its own query reads a transaction's change. */
+  /** Checks I38. A transaction must load for itself, because no other query sees its change. */
   private void checkOwnLoad(TrafficCall call) {
     boolean due = call.hasEvicted() || isInDoubt(call, call.missed);
     if (!call.loads()
@@ -82,21 +97,21 @@ final class UpdateRules {
     }
   }
 
-  /** Without Paddock, the transaction's put would have overwritten such a load's value. */
+  /** Returns whether the transaction's put must replace the other value, as without Paddock. */
   private boolean mustGiveWay(TrafficCall other, TrafficCall own) {
     return other.transaction != own.transaction
         && other.released < own.released - SLACK
         && (isKnownWriter(own) || hasOvertaken(own, other));
   }
 
-  /** Any transaction's value for a key in doubt replaces those of the loads that began earlier. */
+  /** Returns whether the transaction loaded a key in doubt after the other load had begun. */
   private boolean hasOvertaken(TrafficCall own, TrafficCall other) {
     return isInDoubt(own, own.missed)
         && other.loadStart < own.missed - SLACK
         && !key.isRevoked(own.missed, own.released + SLACK);
   }
 
-  /** Whether it loaded a key in doubt, and no other caller can have taken its lease over. */
+  /** Returns whether the call loaded a key in doubt, and nobody can have taken over its lease. */
   private boolean isLastInDoubt(TrafficCall own) {
     return isInDoubt(own, own.missed)
         && key.calls().stream()

@@ -11,7 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Draws the read-write transactions of the world {@code updates}. */
+/**
+ * Generates the read-write transactions of the {@code updates} world.
+ *
+ * <p>A writer changes a row, evicts or deletes its key, and reads it back once or twice, with up to
+ * 50 ms between steps. One writer in three rolls back. A reader only reads; one in twenty rolls
+ * back in ordinary traffic, and otherwise one in five. {@link TrafficShape} decides how many
+ * readers have a transaction, and whether puts wait for the commit.
+ */
 final class Updates {
   private static final long MILLI = 1_000_000L;
 
@@ -22,7 +29,7 @@ final class Updates {
     this.world = world;
   }
 
-  /** A transaction that could write, but only reads. */
+  /** Generates a read-write transaction that only reads. */
   Script reader(SplittableRandom random) {
     return script(Change.NONE, random.nextInt(world.shape.ordinary ? 20 : 5) > 0, random);
   }
@@ -33,7 +40,7 @@ final class Updates {
         change, true, world.shape.defersPuts, pause, random.nextLong(50 * MILLI), commits);
   }
 
-  /** Changes a row, removes its value and reads it once or twice. Later notes how that went. */
+  /** Starts a writing transaction, and later counts whether it read or left a wrong value. */
   void begin(Step step, SplittableRandom random) {
     int key = (int) step.amount();
     int process = random.nextInt(world.shape.processes);

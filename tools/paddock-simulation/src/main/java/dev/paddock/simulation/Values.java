@@ -30,7 +30,7 @@ final class Values {
   /** The padding of a large value, in bytes. */
   static final int LARGE = 100;
 
-  /** How a value begins that a client without Paddock has written. */
+  /** The prefix of values that a client without Paddock has written. */
   static final String FOREIGN = "0f";
 
   private static final long DRIFT_MILLIS = 50;
@@ -44,7 +44,7 @@ final class Values {
   private final Map<String, Long> latestStarts = new HashMap<>();
   private int made;
 
-  /** The range of a value's TTL in Redis. */
+  /** Whether a value may be stored, and the allowed range of its TTL. */
   private record Expected(boolean storable, long minMillis, long maxMillis) {}
 
   Values(World world, Draws draws, CacheSettings settings) {
@@ -102,9 +102,9 @@ final class Values {
   }
 
   /**
-   * Ends a load, using its context in ways drawn from the seed.
+   * Returns a load's result, after calling random methods of its {@link LoadContext}.
    *
-   * @param plain whether the result has to be an ordinary one that can be stored
+   * @param plain whether the result must be an ordinary value that can be stored
    */
   @Nullable String loaded(
       long version,
@@ -159,7 +159,10 @@ final class Values {
     return value;
   }
 
-  /** Bounds a value's stored load start, which is all that older releases compare with markers. */
+  /**
+   * Records the latest load start that a value may be stored with. Older releases rely on that time
+   * alone for tag invalidation.
+   */
   @Nullable String startedBy(long serverMillis, @Nullable String value) {
     if (value != null && settings.tagged) {
       latestStarts.put(value, serverMillis + DRIFT_MILLIS);

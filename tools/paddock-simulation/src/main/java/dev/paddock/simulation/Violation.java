@@ -6,13 +6,7 @@ package dev.paddock.simulation;
 
 import java.time.Duration;
 
-/**
- * An invariant that fell.
- *
- * @param invariant which
- * @param what what was seen
- * @param atNanos when, by the world's time
- */
+/** A violated invariant, with a description and the virtual time of the violation. */
 record Violation(Invariant invariant, String what, long atNanos) {
   @Override
   public String toString() {

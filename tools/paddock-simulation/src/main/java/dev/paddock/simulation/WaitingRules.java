@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * When the callers of one key wait, and when they load (I10, I26, I29). Nothing shows which load a
- * caller waits for, so each check allows for any that was running.
+ * Checks when the callers of one key wait and when they load (I10, I26, I29). The history does not
+ * show which load a caller waits for, so each check accepts any load that was running.
  */
 final class WaitingRules {
   private static final long BRIEF_COMMIT_WAIT = 20_000_000L;
@@ -46,7 +46,9 @@ final class WaitingRules {
     }
   }
 
-  /** Follows a wait from the loads that run at its start to those that run when they have ended. */
+  /**
+   * Checks that a wait is justified throughout, by following the loads that ran during it (I26).
+   */
   private void checkWait(TrafficCall call) {
     int failures = 0;
     int lost = 0;
@@ -76,7 +78,7 @@ final class WaitingRules {
       }
       if (key.others(call, from - 1, from - 1)
           .anyMatch(load -> load.isNear(call) && load.loadStart > before)) {
-        // It may share a later load of its own process.
+        // The caller may now be waiting for a later load in its own process.
         continue;
       }
       if (signalled || awaited.stream().anyMatch(this::isLost)) {
@@ -91,7 +93,7 @@ final class WaitingRules {
     }
   }
 
-  /** A tenant signals after its load, and also if it gets the lease and then finds its value. */
+  /** Returns whether a tenant may have signalled: after a load, or on finding its value cached. */
   private boolean maySignal(TrafficCall call, List<TrafficCall> awaited, long end) {
     return world.shape.tenants
         && (awaited.stream().anyMatch(this::isLost)
@@ -100,32 +102,32 @@ final class WaitingRules {
                 .anyMatch(other -> other.waitsAt(end) && other.answered <= end + SLACK));
   }
 
-  /** Waiters that are turning to a hedge in their process do not hear how the overdue load ends. */
+  /** Returns whether a local hedge began as the load ended, so that waiters missed its outcome. */
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
     return key.others(call, load.released - SLACK, load.released + SLACK)
         .filter(hedge -> hedge.isNear(call) && hedge.loadStart >= load.released - SLACK)
         .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
-  /** Waiters that have turned to a hedge hear of its end, and not of the overdue load's. */
+  /** Returns whether the waiters switched to a hedge that was lost, and missed this load's end. */
   private boolean hasLostHedge(TrafficCall load) {
     return key.others(load, load.released - SLACK, load.released)
         .anyMatch(hedge -> mayHedge(hedge, load) && isLost(hedge));
   }
 
-  /** The load that confirms a hedge's value invalidates the overdue one, and takes its waiters. */
+  /** Returns whether a hedge needed a confirming load, which takes over this load's waiters. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
     return key.others(load, load.loadStart, load.released)
         .anyMatch(
             hedge -> hedge.unconfirmed && hedge.released <= load.released && mayHedge(hedge, load));
   }
 
-  /** Waiters do not count a load that they leave because it is overdue. */
+  /** Returns whether the load may become overdue. Waiters do not count such a load as lost. */
   private boolean mayBeHedged(TrafficCall load) {
     return world.shape.transactions || load.loadNanos() >= SECOND - SLACK;
   }
 
-  /** Whether a load may end without a value, a veto or a failure for its waiters. */
+  /** Returns whether a load may be lost: it gives its waiters no value, veto or failure. */
   private boolean isLost(TrafficCall load) {
     return load.ending == Ending.LEFT
         || load.unconfirmed
@@ -134,7 +136,7 @@ final class WaitingRules {
         || (world.shape.tenants && load.ending == Ending.VALUE);
   }
 
-  /** A load that has a waiter is hedged once it is overdue. */
+  /** Checks that a load with a waiter is hedged once it is overdue (I29). */
   private void checkHedged(TrafficCall call) {
     List<TrafficCall> running = key.others(call, call.missed, call.missed + SLACK).toList();
     if (running.size() == 1) {
@@ -148,7 +150,7 @@ final class WaitingRules {
     }
   }
 
-  /** The most time after which a load that starts then is hedged for the first time. */
+  /** Returns the longest delay before the first hedge of a load that starts at the given time. */
   private static long longestPatience(TrafficWorld world, long time) {
     long longest = world.shape.medianMillis * 1_000_000L;
     for (TrafficCall load : world.history.calls) {
@@ -157,20 +159,18 @@ final class WaitingRules {
     return Math.max(world.isWarm ? SECOND : 5 * SECOND, 3 * (longest + SLACK)) + SECOND / 10;
   }
 
-  /**
-   * Whether a load may be overdue. A caller with a connection may hedge one without much sooner.
-   */
+  /** Returns whether a hedge is allowed. It may start early if only the hedger has a connection. */
   static boolean mayHedge(TrafficCall hedge, TrafficCall load) {
     return hedge.loadStart - load.loadStart >= SECOND - SLACK
         || (hedge.transaction != null && load.transaction == null);
   }
 
-  /** A transaction that holds puts soon stops waiting for a commit, and loads without a hedge. */
+  /** A transaction with deferred puts waits only briefly for another's commit, and then loads. */
   private static boolean mayStopWaitingForCommit(TrafficCall call, TrafficCall load) {
     return call.holdsPuts && load.loadEnd <= call.loadStart;
   }
 
-  /** A load that has queued may have had its reason long before it starts. */
+  /** Returns whether a load may have been justified when it was queued, long before it started. */
   private boolean mayHaveQueuedBeside(TrafficCall call) {
     return world.shortages.mayHaveHeldUp(call)
         && (key.isWritten(call.leased - SLACK, call.loadStart)
@@ -179,12 +179,12 @@ final class WaitingRules {
                 .anyMatch(load -> load.isInVain() || isLost(load) || mayBeHedged(load)));
   }
 
-  /** A queued load is lost with its last caller. */
+  /** Returns whether a caller gave up by then. A queued load is dropped when all its callers do. */
   private static boolean leavesBefore(TrafficCall call, long time) {
     return (call.isTurnedAway() || !call.stayed()) && call.waitEnd() <= time;
   }
 
-  /** A load beside another one, or after its value, needs a reason. */
+  /** Checks that a load that duplicates a running or successful one is justified (I10). */
   private void checkNeeded(TrafficCall call) {
     long now = call.loadStart;
     List<TrafficCall> enough =
@@ -195,7 +195,7 @@ final class WaitingRules {
                     load.released > now
                         ? holdsLease(load, now)
                         : load.ending == Ending.VALUE && !load.unconfirmed)
-            // A load beside the holder's may get its reply from Redis first.
+            // An additional load may get its reply from Redis before the lease holder does.
             .filter(
                 load ->
                     load.loadStart < now - SLACK
@@ -211,9 +211,9 @@ final class WaitingRules {
     }
   }
 
-  /** Of two loads, either may have had the lease, which is then free once it has ended. */
+  /** Returns whether a load certainly holds the lease. If loads overlap, either may have had it. */
   private boolean holdsLease(TrafficCall load, long now) {
-    // A load that does not wait may also have overtaken the release of the previous one.
+    // A bypassing load may start before the previous load's release has reached Redis.
     long from = load.loadStart - (mayBypass(load) || followsLostLoads(load, List.of()) ? SLACK : 0);
     return key.others(load, from, now).allMatch(other -> other.released > now)
         && !mayHaveQueuedBeside(load);
@@ -240,7 +240,10 @@ final class WaitingRules {
                     || isSecondForAWaiter(load, call.loadStart));
   }
 
-  /** A waiter that has not noticed an eviction takes the earlier holder's start for the load's. */
+  /**
+   * Returns the latest end of the bypass after a load. The bypass depends on the load's duration,
+   * which a waiter that missed an eviction measures from the previous holder's start.
+   */
   private long bypassEnd(TrafficCall load) {
     return bypassEnds.computeIfAbsent(
         load,
@@ -264,7 +267,7 @@ final class WaitingRules {
         && other.loadStart <= bypassEnd(one);
   }
 
-  /** A waiter counts its failures even if an invalidated load has had a value between them. */
+  /** Returns whether a waiter saw two loads fail, even with an invalidated value between them. */
   private boolean isSecondForAWaiter(TrafficCall load, long now) {
     return key.calls().stream()
         .filter(waiter -> waiter.waitsAt(load.released))
@@ -275,7 +278,7 @@ final class WaitingRules {
                     .anyMatch(other -> waiter.waitsAt(other.released)));
   }
 
-  /** Whether a caller in its process has waited for two lost loads, and they share this one. */
+  /** Returns whether this load serves a local waiter that has already waited for two lost loads. */
   private boolean followsLostLoads(TrafficCall call, List<TrafficCall> beside) {
     long now = call.loadStart;
     boolean shares =
@@ -293,7 +296,7 @@ final class WaitingRules {
                         >= 2);
   }
 
-  /** Once Redis answers again, a waiter asks it before it hedges a load of its own process. */
+  /** Checks that after an outage, a waiter asks Redis before it hedges a local load (I29). */
   private void checkRejoined(TrafficCall call) {
     long now = call.loadStart;
     // The circuit breaker closes within a second and one timeout.
@@ -310,7 +313,7 @@ final class WaitingRules {
     }
   }
 
-  /** A transaction that holds puts waits only briefly for another's commit. */
+  /** Checks that a transaction with deferred puts waits only briefly for another's commit (I26). */
   static void checkCommitWaits(TrafficWorld world) {
     for (TrafficCall call : world.history.calls) {
       if (call.holdsPuts && world.waitsOnlyForLoads(call)) {
@@ -322,7 +325,9 @@ final class WaitingRules {
     }
   }
 
-  /** For how long, at the end of its wait, all loads of its key were only waiting for commits. */
+  /**
+   * Returns how long a call kept waiting after all loads had ended and only commits were pending.
+   */
   private static long commitWait(TrafficWorld world, TrafficCall call) {
     long loaded =
         world

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process's connection to a server. What comes back is a step of the process: if it is stopped,
- * the reply waits; the network and the server go on without it.
+ * A process's connection to a server. Replies run as tasks on its {@link Machine}, so they wait
+ * while the process is frozen.
  */
 final class Wire implements RedisTransport {
   private final Machine machine;

@@ -21,9 +21,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A world: processes, servers, what is between them, and what goes wrong, all of it decided by one
- * seed. It runs in two phases: with faults, in which nothing unsafe may happen; then without, in
- * which everything has to come to an end.
+ * One simulation run: processes, servers, a network and faults, all determined by one seed. The
+ * first phase injects faults and checks safety. The second has no faults, and checks that all work
+ * finishes and that no timer, subscription, load or lease is left.
  */
 abstract class World {
   private static final double[] RATES = {0.997, 1.003, 0.999, 1.001, 1.0};
@@ -89,40 +89,40 @@ abstract class World {
     return client.charAt(0) - 'A';
   }
 
-  /** What of this reaches a server twice, after its sender was answered, is no fault of theirs. */
+  /** Returns whether Paddock must tolerate a duplicate of this request after its reply. */
   abstract boolean isRepeatable(RedisRequest request);
 
-  /** Whether the promises hold if this reaches a server twice before its sender was answered. */
+  /** Returns whether Paddock must tolerate a duplicate of this request before its reply. */
   boolean mayArriveTwice(RedisRequest request) {
     return true;
   }
 
-  /** Does what users do. */
+  /** Performs an application operation from the plan. */
   abstract void operate(Step step);
 
-  /** A fault that is not the network's, a process's clock's or a server's. */
+  /** Injects a fault that is specific to this world. */
   abstract void suffer(Step step);
 
-  /** Whether what the protocol promises takes this fault, now. */
+  /** Returns whether the guarantees cover this fault now. If not, the fault is skipped. */
   boolean maySuffer(Step step) {
     return true;
   }
 
-  /** Ends a process without warning, and lets another take its place. */
+  /** Kills a process, and starts a replacement. */
   abstract void kill(int process);
 
   abstract Machine machine(int process);
 
-  /** All that a server had is gone, or older. */
+  /** Called after a server has lost data or has been rolled back to older data. */
   abstract void forgot(int server, boolean rolledBack);
 
-  /** The clock of a server is about to jump. */
+  /** Called just before a server's clock jumps. */
   abstract void clockSteps(int server);
 
-  /** Brings processes up. */
+  /** Starts the processes. */
   abstract void start();
 
-  /** Checks that everything comes to an end; all is well by now. */
+  /** Checks that all work finishes, after the faults have ended. */
   abstract void settle();
 
   Machine newMachine() {
@@ -130,19 +130,21 @@ abstract class World {
     return new Machine(clockwork, random.split(), rate(), wrong);
   }
 
-  /** A name for one more connection of a process. */
+  /** Returns a unique connection name, whose first letter identifies the process. */
   String connectionName(int process) {
     return (char) ('A' + process) + "" + ++made;
   }
 
-  /** Describes what the seed has decided before the run. It draws, so the world must not be run. */
+  /**
+   * Describes the generated inputs. This consumes random numbers, so do not run the world after.
+   */
   String inputs() {
     return plan.steps().stream().map(step -> step.atMicros() + " " + step).toList()
         + " "
         + random.nextLong();
   }
 
-  /** Runs it. */
+  /** Runs both phases, and returns the first violation or null. */
   @Nullable Violation run() {
     start();
     if (violation != null) {
@@ -172,11 +174,7 @@ abstract class World {
     return violation;
   }
 
-  /**
-   * Runs it; what the product throws where nothing may be thrown is a violation too.
-   *
-   * @return what fell; null if nothing did
-   */
+  /** Like {@link #run}, but also reports an uncaught exception as a violation. */
   @Nullable Violation runCaught() {
     try {
       return run();
@@ -296,7 +294,7 @@ abstract class World {
         clockwork.after(nanos, () -> servers.get(who).setOutOfMemory(false));
       }
       case FLUSHALL -> {
-        // A replica would refuse it.
+        // A read-only replica would reject FLUSHALL.
         if (!servers.get(who).isReadOnly()) {
           servers.get(who).flushAll();
           forgot(who, false);
@@ -307,7 +305,7 @@ abstract class World {
   }
 
   private void cut(Step step, boolean to, boolean from, long nanos) {
-    // From one server of several, or from all of them.
+    // The step's amount selects either one server or all of them.
     for (int i = 0; i < servers.size(); i++) {
       int server = i;
       if (servers.size() == 1
@@ -319,14 +317,14 @@ abstract class World {
     }
   }
 
-  /** Runs until the condition holds; whether it did within the time. */
+  /** Runs until the condition holds or the time is up, and returns whether it holds. */
   boolean within(Duration limit, BooleanSupplier condition) {
     clockwork.runUntil(
         () -> isOver() || condition.getAsBoolean(), clockwork.now() + limit.toNanos());
     return condition.getAsBoolean();
   }
 
-  /** What a server lives in: its clock may go fast or slow. */
+  /** The environment of a simulated server, whose wall clock may drift. */
   private final class ServerEnvironment implements Environment {
     private final double rate;
     private final SplittableRandom own;
@@ -366,12 +364,12 @@ abstract class World {
     public void close() {}
   }
 
-  /** The environment of the network between processes and servers. */
+  /** Creates an environment that delivers messages, independently of any process. */
   Environment networkEnvironment() {
     return new ServerEnvironment(1, random.split());
   }
 
-  /** Shows each request in the trace, then lets the checks see it. */
+  /** Adds each executed request to the trace, and then checks it. */
   abstract class Watcher implements ExecutionObserver {
     private final int server;
 

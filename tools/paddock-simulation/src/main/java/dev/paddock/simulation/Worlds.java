@@ -9,55 +9,69 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 
-/** The kinds of worlds. */
+/**
+ * The scenarios that {@code --world} selects. Except in {@link #TRAFFIC} and the three worlds that
+ * extend it, each run has three processes and 20 to 60 operations.
+ */
 enum Worlds {
-  /** A cache on one Redis. */
+  /** One cache key and a versioned source, with short TTLs, leases and waits. */
   CACHE,
-  /** Leases on one Redis, and a fenced register. */
+  /** A lock on one Redis. Current and former holders write to a fenced register on another. */
   LEASE,
-  /** Leases by a majority of three, and a fenced register. */
+  /** Like {@link #LEASE}, on three independent servers and with rolling outages. */
   REDLOCK,
-  /** A cache on one Redis, with bulk reads of several keys. */
+  /**
+   * Like {@link #CACHE}, with bulk reads of two to four keys in any order, in chunks of one to
+   * four. Freshness and leases are checked for one key.
+   */
   BULK,
-  /** As that, with the options that change who loads, when, and what callers get. */
+  /**
+   * Like {@link #BULK}, with adaptive leases, early refresh, fail-safe, timeouts and load limits.
+   */
   OPTIONS,
-  /** A cache on one Redis, with tags, and values kept near. */
+  /** Like {@link #BULK}, with tag invalidation, {@code clear} and the near cache. */
   TAGS,
-  /** A cache with any options and operations; each default is the most common choice. */
+  /**
+   * All operations, graceful shutdown and mixed schema versions. Cache, call and loader options are
+   * random, and each usually keeps its default.
+   */
   MIXED,
-  /** Like {@link #MIXED}, in the adopted stored form and beside an instance without Paddock. */
+  /**
+   * Like {@link #MIXED}, with adopted values that an instance without Paddock writes and evicts.
+   */
   ADOPTED,
-  /** Applications that read and write an adopted cache themselves, and claim its keys. */
+  /**
+   * Applications that read and write four adopted keys themselves, as the Spring module does, under
+   * any setting of {@code confirm-loads}.
+   */
   CLAIMS,
-  /** Several keys and tags on a Redis that often evicts. */
+  /** Four keys with tags and random options, on a Redis that often evicts. */
   EVICTION,
-  /** Several keys and tags, invalidated during outages. */
+  /** Four keys with random options, invalidated during frequent outages. */
   REPLAY,
-  /** Several keys and tags, invalidated through the transactional outbox. */
+  /** Four keys invalidated through the outbox, with out-of-order commits and Redis rollbacks. */
   OUTBOX,
-  /** Like {@link #OUTBOX}, with the change log and readers whose snapshots are old. */
+  /** Like {@link #OUTBOX}, with readers on old snapshots and a change log that can fail alone. */
   CHANGES,
   /** Many cold keys and nested loads under a fleet-wide load limit. */
   LIMIT,
-  /** Calls that do not wait for each other's answers, beside a control without Paddock. */
+  /** Open-loop calls of one cached method, compared with a control run without Paddock. */
   TRAFFIC,
   /** Like {@link #TRAFFIC}, beside a client that deletes values without Paddock. */
   DELETES,
   /** Like {@link #DELETES}, with transactions that change rows and read them back. */
   UPDATES,
-  /** Like {@link #TRAFFIC}, under a fleet-wide load limit. */
+  /**
+   * Like {@link #TRAFFIC}, under a fleet-wide load limit. Half of the seeds have the same calls and
+   * faults as there, and the others run an {@link Incident}.
+   */
   PERMITS;
 
   String shown() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /**
-   * Makes a world.
-   *
-   * @param cut leaves steps of the plan out, or none
-   * @param traced whether to keep what happens in words
-   */
+  /** Creates a run. {@code cut} may remove steps from its plan, and {@code traced} logs events. */
   World make(long seed, UnaryOperator<Plan> cut, boolean traced) {
     return switch (this) {
       case CACHE, BULK, OPTIONS, TAGS, MIXED, ADOPTED -> CacheWorld.of(this, seed, cut, traced);
@@ -75,12 +89,11 @@ enum Worlds {
     };
   }
 
-  /** A digest of a seed's plan and options. It depends on the generator, but not on the engine. */
+  /** Hashes a seed's plan and options. The hash depends on the generator, but not on the engine. */
   String fingerprint(long seed) {
     return "%08x".formatted(make(seed, plan -> plan, false).inputs().hashCode());
   }
 
-  /** The names of all, for messages. */
   static List<String> names() {
     return Arrays.stream(values()).map(Worlds::shown).toList();
   }

@@ -3,47 +3,42 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * The protocol in virtual time: the real engine, the real Redlock client and the real scripts, in
- * worlds that one seed decides, under faults; and checks that know nothing of the product's code.
+ * A deterministic simulation that runs the real engine, stores and Lua scripts (on LuaJ) on one
+ * thread in virtual time. One seed determines the options, operations, faults, latencies and
+ * clocks, and replays the same run as long as the code is unchanged. The checks share no logic with
+ * the product.
+ *
+ * <p>{@code Worlds} lists the scenarios, {@code Kind} the operations and faults, and {@code
+ * Invariant} the properties that must hold. Each run is a {@code World} that follows a {@code
+ * Plan}. These classes state the workloads, and the exact rules with their tolerances:
  *
  * <ul>
- *   <li>What a world is made of: {@code Clockwork} (time), {@code Machine} (a process's clocks,
- *       timers, executor, stops), {@code Wire} and {@code Network}, {@code World} (all worlds),
- *       {@code CacheWorld}, {@code LeaseWorld}; {@code Worlds} lists them.
- *   <li>What happens in it: {@code Plan}, made of {@code Step}s of each {@code Kind}. For caches:
- *       {@code CachePlans}, {@code Draws} and {@code CacheSettings} (options), {@code Values} (what
- *       loaders return, and how it must be stored).
- *   <li>{@code CacheWorld} has a {@code CacheServer}, and {@code CacheProcess}es with {@code
- *       CacheLoaders}. {@code CacheOperations} makes the calls, {@code CacheCall} checks each, and
- *       {@code CacheFinalChecks} ends the run.
- *   <li>{@code LeaseWorld} has {@code LeaseServers}, {@code LeaseProcess}es and a {@code
- *       FencedRegister}. {@code LeaseOperations} follows one of the {@code LeasePlans}, {@code
- *       LeaseHistory} checks the leases, and {@code LeaseFinalChecks} ends the run.
- *   <li>Runs with many keys extend {@code FleetWorld} ({@code Pod}, {@code FleetPlans}, {@code
- *       FleetMutations}): {@code InvalidationWorld}, {@code OutboxWorld} and {@code
- *       ChangeLogWorld}, checked by {@code Source} and {@code MarkerLifetimes}; {@code LimitWorld},
- *       checked by {@code LoadCount} and {@code LimitProgress}.
- *   <li>{@code TrafficWorld} runs a {@code TrafficShape} on {@code TrafficApp}s and a {@code
- *       TrafficSource}. {@code SharingRules} and {@code WaitingRules} check its {@code
- *       TrafficHistory}, and {@code TrafficReport} compares it with the control.
- *   <li>In the world {@code deletes}, it follows one of the {@code SavePlans}. {@code Saves} makes
- *       the plain deletes and counts {@code OldKeys}; {@code ReceiptRules} and {@code HerdChecks}
- *       check receipts and confirming loads. {@code Notices} knows which keys are in doubt.
- *   <li>In the world {@code updates}, {@code Updates} draws each {@code Transaction} and keeps the
- *       {@code UpdateCounts}. {@code UpdateRules} and {@code DoubtChecks} check what they read and
- *       store.
- *   <li>The world {@code permits} adds a {@code TrafficLimit}, and may run an {@code Incident}.
- *       {@code LimitRules} checks it, and {@code PermitShortages} knows when loads may have queued.
- *   <li>What must hold: {@code Invariant}; {@code Truth}, {@code FillRules}, {@code LeaseRules} and
- *       {@code Linearizability} check it; {@code Violation}, {@code Found}.
- *   <li>{@code ClaimHistory} checks the reads and writes of adopted keys, {@code HedgeRules} hedged
- *       loads, {@code RefreshRules} early refreshes, and {@code PoolCycle} a load limit beside a
- *       connection pool.
- *   <li>The command: {@code SimulateCommand}, {@code Simulator} (runs many, and shrinks), {@code
- *       Trace} and {@code Texts} (for people).
- *   <li>Deliberate breaks: {@code Mutation} lists them, {@code MutantLoader} and {@code MutantRun}
- *       run one, {@code MutationTable} all.
+ *   <li>One cache key: {@code CachePlans} and {@code CacheSettings}, checked by {@code CacheCall},
+ *       {@code FillRules}, {@code Values} and {@code CacheFinalChecks}.
+ *   <li>Locks: {@code LeasePlans}, checked by {@code LeaseRules}, {@code LeaseHistory}, {@code
+ *       FencedRegister} and {@code LeaseFinalChecks}.
+ *   <li>Several keys: {@code FleetPlans}, checked by {@code Source}, {@code ClaimHistory}, {@code
+ *       LoadCount} and the subclasses of {@code FleetWorld}.
+ *   <li>{@code traffic}: {@code TrafficWorld} and {@code TrafficShape}, checked by {@code
+ *       SharingRules}, {@code WaitingRules}, {@code BypassRules} and {@code HedgeRules}. {@code
+ *       TrafficReport} compares it with the control.
+ *   <li>{@code deletes}: {@code SavePlans} and {@code Saves}, checked by {@code ReceiptRules},
+ *       {@code HerdChecks} and {@code OldKeys}.
+ *   <li>{@code updates}: {@code Updates}, checked by {@code UpdateRules}, {@code DoubtChecks} and
+ *       {@code UpdateCounts}.
+ *   <li>{@code permits}: {@code TrafficLimit} and {@code Incident}, checked by {@code LimitRules}.
+ *       {@code PermitShortages} lists the relaxed invariants, and {@code AdvisedLimitTest} has the
+ *       workloads for the recommended limit.
  * </ul>
+ *
+ * <p>A <i>plain delete</i> is a DEL from a client without Paddock. A load leaves a <i>receipt</i>
+ * in Redis, by which the next load detects such a delete. The key is then <i>in doubt</i> for an
+ * hour, and a second load must <i>confirm</i> a shared value. A <i>hedge</i> is an additional load
+ * that starts when the first is overdue. A <i>signal</i> tells waiters to read a key again, without
+ * carrying the value.
+ *
+ * <p>{@code Simulator} runs many seeds and shrinks a failing plan. Each {@code Mutation} is a
+ * deliberate bug that the checks must catch.
  */
 @NullMarked
 package dev.paddock.simulation;

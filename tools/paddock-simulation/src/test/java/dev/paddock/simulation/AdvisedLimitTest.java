@@ -14,14 +14,21 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the advised load limit gains and costs. It prints the figures in verification.md. */
+/**
+ * Compares no load limit with the recommended one, of 4 permits and {@code max-queued-loads=50},
+ * and prints the results for verification.md. Two processes get 40 calls per second in total.
+ */
 @Tag("ci")
 final class AdvisedLimitTest {
   private static final long SEED = 1;
 
   private record Result(long successPercent, long peakCalls, long longestMillis) {}
 
-  /** The source could fill the cache in 25 s, but gets five times as many queries as it can run. */
+  /**
+   * Calls for 200 cold keys arrive for 30 s. The source runs two queries at a time, which take 250
+   * ms and time out after 2 s. It could fill the cache in 25 s, but gets five times as many queries
+   * as it can run.
+   */
   @Test
   void overloadOnColdKeys_endsOnlyWithTheLimit() {
     Calls calls = new Calls(0, 30_000, 1_200, 200, Timeouts.NONE);
@@ -34,7 +41,10 @@ final class AdvisedLimitTest {
     assertThat(with.successPercent).isGreaterThan(90);
   }
 
-  /** The source has room for every query, so the limit can only cost. */
+  /**
+   * Calls for new keys arrive for 15 s. Four queries in five take 50 ms, and the others time out
+   * after 1 s. The source has room for every query, so the limit can only do harm.
+   */
   @Test
   void frequentTimeoutsOfAnIdleSource_failMoreCallsWithTheLimit() {
     Calls calls = new Calls(0, 15_000, 600, Incident.NEW_KEYS, Timeouts.FREQUENT);
