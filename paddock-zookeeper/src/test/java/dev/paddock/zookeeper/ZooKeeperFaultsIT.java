@@ -408,4 +408,23 @@ final class ZooKeeperFaultsIT {
                             .collect(Collectors.toList()))
                     .isEmpty());
   }
+
+  @Test
+  void retry_afterAStall_isNotRefusedByItsOwnAbandonedNode() {
+    try (FaultProxy proxy = FaultProxy.to(server().getPort());
+        LeaseLock lock =
+            LeaseLock.newBuilder()
+                .store("zookeeper://127.0.0.1:" + proxy.port())
+                .connectTimeout(LIMIT)
+                .listener(event -> proxy.delayDown(Duration.ZERO))
+                .build()) {
+      proxy.delayDown(Duration.ofMillis(1_700));
+      assertThat(
+              await()
+                  .atMost(LIMIT)
+                  .ignoreException(StoreException.class)
+                  .until(() -> lock.tryAcquire("job", LeaseOptions.defaults()), answer -> true))
+          .isPresent();
+    }
+  }
 }

@@ -60,6 +60,7 @@ public final class LeaseEngine {
   private final Set<HeldLease> held = ConcurrentHashMap.newKeySet();
   private final Set<DelayedRelease> delayed = ConcurrentHashMap.newKeySet();
   private final Queue<CleanUp> pausedCleanUps = new ConcurrentLinkedQueue<>();
+  private final Queue<SentCleanUp> sentCleanUps = new ConcurrentLinkedQueue<>();
   private final LeaseIdentity identity;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -84,6 +85,9 @@ public final class LeaseEngine {
       return new CleanUp(name, owner, untilNanos, held, millis);
     }
   }
+
+  /** A background release that is waiting for the store's reply. */
+  private record SentCleanUp(String name, CompletableFuture<Boolean> mayHaveReleased) {}
 
   /** What a caller waits for. */
   static final class Result extends CompletableFuture<Optional<Lease>> {
@@ -327,28 +331,7 @@ public final class LeaseEngine {
     long startNanos = env.nanoTime();
     Pending pending = new Pending();
     if (options.waitTime().isZero()) {
-      // The only attempt must not be refused by a lease that this process has yet to release.
-      // Iterates over a copy, because a release that fails immediately joins the queue again.
-      if (!pausedCleanUps.isEmpty()) {
-        pausedCleanUps.stream().filter(c -> c.name().equals(name)).toList().forEach(this::resume);
-      }
-      attempt(
-          name,
-          options,
-          LeaseRequest.Waiting.NOBODY,
-          null,
-          (answer, error) -> {
-            if (error != null) {
-              pending.result.completeExceptionally(error);
-            } else if (answer instanceof Grant grant) {
-              HeldLease lease = hold(grant, options);
-              if (!pending.result.complete(Optional.of(lease))) {
-                DirectCalls.giveBack(lease);
-              }
-            } else {
-              pending.result.complete(Optional.empty());
-            }
-          });
+      attemptOnce(name, options, pending.result);
     } else {
       LeaseQueue.LeaseWaiter waiter = new LeaseQueue.LeaseWaiter(options, pending.result);
       LeaseQueue queue =
@@ -373,6 +356,54 @@ public final class LeaseEngine {
           });
     }
     return pending;
+  }
+
+  /**
+   * Makes the only attempt of a caller that does not wait. A refusal means that someone else is
+   * doing the work, so it becomes a failure if this process's own abandoned lease may have caused
+   * it.
+   */
+  private void attemptOnce(String name, LeaseOptions options, Result result) {
+    CompletionStage<Boolean> mayHaveReleased = flushCleanUps(name);
+    StoreCallback<Answer> complete =
+        (answer, error) -> {
+          if (error != null) {
+            result.completeExceptionally(error);
+          } else if (answer instanceof Grant grant) {
+            HeldLease lease = hold(grant, options);
+            if (!result.complete(Optional.of(lease))) {
+              DirectCalls.giveBack(lease);
+            }
+          } else {
+            mayHaveReleased.thenAccept(
+                ownLease -> {
+                  if (ownLease) {
+                    failAcquire(
+                        name,
+                        "may have been refused by a lease that this process was still releasing; try again",
+                        (none, failure) -> result.completeExceptionally(requireNonNull(failure)));
+                  } else {
+                    result.complete(Optional.empty());
+                  }
+                });
+          }
+        };
+    attempt(name, options, LeaseRequest.Waiting.NOBODY, null, complete);
+  }
+
+  /** Sends a lock's pending releases now, and reports whether any may have found its lease. */
+  private CompletionStage<Boolean> flushCleanUps(String name) {
+    // Iterates over a copy, because a release that fails immediately joins the queue again.
+    if (!pausedCleanUps.isEmpty()) {
+      pausedCleanUps.stream().filter(c -> c.name().equals(name)).toList().forEach(this::resume);
+    }
+    CompletionStage<Boolean> any = CompletableFuture.completedFuture(false);
+    for (SentCleanUp sent : sentCleanUps) {
+      if (sent.name().equals(name)) {
+        any = any.thenCombine(sent.mayHaveReleased(), Boolean::logicalOr);
+      }
+    }
+    return any;
   }
 
   private void tell(String name, long startNanos, Optional<Lease> lease) {
@@ -623,6 +654,8 @@ public final class LeaseEngine {
   }
 
   private void sendCleanUp(CleanUp task) {
+    SentCleanUp sent = new SentCleanUp(task.name(), new CompletableFuture<>());
+    sentCleanUps.add(sent);
     gateway.<Boolean>call(
         "RELEASE",
         task.name(),
@@ -635,6 +668,8 @@ public final class LeaseEngine {
             cleanUp(
                 task.after(Math.min(CLEAN_UP_MILLIS_MAX, millis + (long) (millis * randomUnit()))));
           }
+          sentCleanUps.remove(sent);
+          sent.mayHaveReleased().complete(!Boolean.FALSE.equals(released));
         },
         null);
   }

@@ -377,4 +377,33 @@ final class AcquireTest {
     assertThatThrownBy(() -> a.lock.tryAcquireAsync("job", TEN_SECONDS))
         .isInstanceOf(PaddockClosedException.class);
   }
+
+  @Test
+  void retry_thatMeetsItsOwnAbandonedLease_failsInsteadOfBeingRefused() {
+    fleet.fate("LEASE_ACQUIRE", RequestFate.LOST_REPLY);
+    a.begin("job", TEN_SECONDS);
+    fleet.advance(Duration.ofMillis(100));
+    fleet.fate("LEASE_RELEASE", RequestFate.LOST_REQUEST);
+    fleet.advance(LeaseFleet.COMMAND_TIMEOUT);
+
+    Attempt retry = a.begin("job", TEN_SECONDS);
+    fleet.allDelivered();
+    fleet.advance(LeaseFleet.COMMAND_TIMEOUT);
+
+    assertThat(retry.error()).isInstanceOf(StoreException.class);
+    assertThat(a.tryAcquire("job", TEN_SECONDS)).isPresent();
+  }
+
+  @Test
+  void retry_thatMeetsAnotherHolder_isRefused() {
+    b.acquire("job", TEN_SECONDS);
+    fleet.fate("LEASE_ACQUIRE", RequestFate.LOST_REPLY);
+    a.begin("job", TEN_SECONDS);
+    fleet.advance(Duration.ofMillis(100));
+    fleet.fate(
+        "LEASE_RELEASE", RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(500)));
+    fleet.advance(LeaseFleet.COMMAND_TIMEOUT);
+
+    assertThat(a.tryAcquire("job", TEN_SECONDS)).isEmpty();
+  }
 }
