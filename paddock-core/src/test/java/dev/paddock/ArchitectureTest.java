@@ -33,7 +33,7 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.internal.cache.Engine;
-import dev.paddock.internal.lease.LeasedWork;
+import dev.paddock.internal.lease.LossInterrupter;
 import dev.paddock.spi.ShortLock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -155,7 +155,7 @@ final class ArchitectureTest {
             .that(
                 not(
                     belongToAnyOf(
-                        ShortLock.class, FencingGate.class, Engine.class, LeasedWork.class)))
+                        ShortLock.class, FencingGate.class, Engine.class, LossInterrupter.class)))
             .should(
                 access(
                     "create a plain lock",

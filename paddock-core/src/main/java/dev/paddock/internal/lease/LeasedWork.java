@@ -7,7 +7,6 @@ package dev.paddock.internal.lease;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Lease;
-import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.LeaseRun;
@@ -18,14 +17,13 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs work under leases, and gives them back whatever becomes of it. */
 public final class LeasedWork {
-  private final LeaseLock source;
+  private final Object source;
   private final LeaseEngine engine;
 
   /**
@@ -34,7 +32,7 @@ public final class LeasedWork {
    * @param source the lock that was called
    * @param engine acquires the leases
    */
-  public LeasedWork(LeaseLock source, LeaseEngine engine) {
+  public LeasedWork(Object source, LeaseEngine engine) {
     this.source = source;
     this.engine = engine;
   }
@@ -90,7 +88,7 @@ public final class LeasedWork {
 
   private <T, X extends Exception> LeaseRun<T> runUnder(
       Lease lease, LeaseOptions options, LeaseWork<T, X> work) throws X {
-    Interrupter interrupter = new Interrupter();
+    LossInterrupter interrupter = LossInterrupter.begin(lease, options.isInterruptOnLoss());
     if (options.isInterruptOnLoss()) {
       lease.onLost(interrupter::interrupt);
     }
@@ -105,39 +103,6 @@ public final class LeasedWork {
     }
     interrupter.end();
     return new LeaseRun<>(true, value, scope.end().join());
-  }
-
-  /** Interrupts a thread, but not after its work has ended. */
-  private static final class Interrupter {
-    private final Thread thread = Thread.currentThread();
-    private final ReentrantLock lock = new ReentrantLock();
-    private boolean interrupted;
-    private boolean ended;
-
-    void interrupt() {
-      lock.lock();
-      try {
-        if (!ended) {
-          interrupted = true;
-          thread.interrupt();
-        }
-      } finally {
-        lock.unlock();
-      }
-    }
-
-    void end() {
-      lock.lock();
-      try {
-        ended = true;
-        if (interrupted) {
-          // Ours, and meant for the work alone.
-          Thread.interrupted();
-        }
-      } finally {
-        lock.unlock();
-      }
-    }
   }
 
   /**

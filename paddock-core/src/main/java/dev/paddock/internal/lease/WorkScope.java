@@ -5,7 +5,6 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
-import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.LeaseWork;
 import java.time.Duration;
@@ -16,7 +15,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work that a {@link LeaseLock} runs under a lease. Its thread can find it, so that a nested
+ * Work that a {@code LeaseLock} runs under a lease. Its thread can find it, so that a nested
  * {@code @Leased} call shares the lease instead of being skipped.
  */
 public final class WorkScope {
@@ -28,12 +27,14 @@ public final class WorkScope {
     CompletableFuture<LeaseOutcome> leave();
   }
 
-  private final LeaseLock source;
+  /** The {@code LeaseLock} that granted the lease. Only its identity matters. */
+  private final Object source;
+
   private final Lease lease;
   private @Nullable WorkScope outer;
   private volatile @Nullable Sharing sharing;
 
-  WorkScope(LeaseLock source, Lease lease) {
+  WorkScope(Object source, Lease lease) {
     this.source = source;
     this.lease = lease;
   }
@@ -44,7 +45,7 @@ public final class WorkScope {
    * @param begin is called at most once for each lease; all callers must pass the same kind
    */
   public static <S extends Sharing> List<S> share(
-      Class<S> kind, BiFunction<LeaseLock, Lease, S> begin) {
+      Class<S> kind, BiFunction<Object, Lease, S> begin) {
     List<S> shared = new ArrayList<>();
     for (WorkScope scope = CURRENT.get(); scope != null; scope = scope.outer) {
       // Work that has released its lease itself is no longer a holder.

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.Lock;
@@ -54,7 +55,12 @@ final class NestedLeasedIT {
   private static Jobs jobs;
 
   static class Jobs {
-    @Leased(value = "job", key = "#p0")
+    @Leased(value = "job", key = "#p0", interruptOnLoss = true, whenHeld = Leased.WhenHeld.FAIL)
+    public <T> T interruptible(String key, Supplier<T> work) {
+      return work.get();
+    }
+
+    @Leased(value = "job", key = "#p0", whenHeld = Leased.WhenHeld.SKIP)
     public <T> T blocking(String key, Supplier<T> work) {
       return work.get();
     }
@@ -64,22 +70,22 @@ final class NestedLeasedIT {
       return work.get();
     }
 
-    @Leased(value = "job", key = "#p0", atLeastFor = "1h")
+    @Leased(value = "job", key = "#p0", atLeastFor = "1h", whenHeld = Leased.WhenHeld.SKIP)
     public <T> T hourly(String key, Supplier<T> work) {
       return work.get();
     }
 
-    @Leased(value = "job", key = "#p0")
+    @Leased(value = "job", key = "#p0", whenHeld = Leased.WhenHeld.SKIP)
     public <T> CompletableFuture<T> stage(String key, Supplier<CompletableFuture<T>> work) {
       return work.get();
     }
 
-    @Leased(value = "job", key = "#p0", interruptOnLoss = true)
+    @Leased(value = "job", key = "#p0", interruptOnLoss = true, whenHeld = Leased.WhenHeld.SKIP)
     public <T> Future<T> future(String key, Future<T> work) {
       return work;
     }
 
-    @Leased(value = "job", key = "#p0")
+    @Leased(value = "job", key = "#p0", whenHeld = Leased.WhenHeld.SKIP)
     public <T> Mono<T> mono(String key, Supplier<Mono<T>> work) {
       return work.get();
     }
@@ -167,6 +173,37 @@ final class NestedLeasedIT {
               .hasMessageContaining(message);
           return null;
         });
+  }
+
+  /** Loses each lease and waits for its interrupt. Leaves the thread interrupted. */
+  private static boolean loseAndStop(Lease... held) {
+    for (Lease lease : held) {
+      server.console().command("DEL", StoredForm.leaseKey(lease.name()));
+      var unused = lease.extendAsync();
+      assertThatThrownBy(new CountDownLatch(1)::await).isInstanceOf(InterruptedException.class);
+    }
+    Thread.currentThread().interrupt();
+    return true;
+  }
+
+  private static boolean isInterruptedAfter(String key, Supplier<Boolean> nested) {
+    return jobs.interruptible(key, nested) && Thread.currentThread().isInterrupted();
+  }
+
+  @Test
+  void lossInANestedCall_interruptsOuterWorkThatLostItsLeaseAndAskedForIt() {
+    Supplier<Boolean> nested = () -> isInterruptedAfter("stop", () -> loseAndStop(current()));
+    assertThat(jobs.interruptible("stop", nested)).as("same lock").isTrue();
+    assertThat(jobs.blocking("stop", nested)).as("no interruptOnLoss").isFalse();
+    assertThat(jobs.interruptible("kept", nested)).as("outer lease kept").isFalse();
+
+    LeaseRun<Boolean> run =
+        leases.callIfAcquired(
+            "job:outer",
+            LeaseOptions.defaults().interruptOnLoss(),
+            outer -> isInterruptedAfter("stop", () -> loseAndStop(outer, current())));
+    assertThat(run.value()).as("both leases lost").isTrue();
+    assertThat(Thread.interrupted()).isFalse();
   }
 
   @Test

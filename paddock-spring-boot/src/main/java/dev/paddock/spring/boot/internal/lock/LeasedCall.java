@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.Lease;
 import dev.paddock.internal.lease.DirectCalls;
+import dev.paddock.internal.lease.LossInterrupter;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.time.Duration;
@@ -17,7 +18,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
@@ -43,10 +43,6 @@ final class LeasedCall {
   @SuppressWarnings("UnnecessaryLambda") // It is removed by its identity.
   private final Runnable onLoss = () -> lost.complete(true);
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private @Nullable Thread running;
-  private boolean interrupted;
-
   LeasedCall(
       LeasedMethod method, List<SharedLease> leases, boolean nested, MethodInvocation invocation) {
     this.method = method;
@@ -63,21 +59,13 @@ final class LeasedCall {
       onJoinedTransaction();
     }
     LeasedScopes.Scope scope = LeasedScopes.enter(leases);
-    running = Thread.currentThread();
-    stopOnLoss(this::interrupt);
+    LossInterrupter interrupter = LossInterrupter.begin(lease, method.options.isInterruptOnLoss());
     try {
+      stopOnLoss(interrupter::interrupt);
       return invocation.proceed();
     } finally {
       scope.exit();
-      lock.lock();
-      try {
-        running = null;
-        if (interrupted) {
-          Thread.interrupted();
-        }
-      } finally {
-        lock.unlock();
-      }
+      interrupter.end();
     }
   }
 
@@ -85,18 +73,6 @@ final class LeasedCall {
     // A nested call leaves the lock held, so only the outer call's position matters.
     if (!nested) {
       method.transactions.onCall();
-    }
-  }
-
-  private void interrupt() {
-    lock.lock();
-    try {
-      if (running != null) {
-        interrupted = true;
-        running.interrupt();
-      }
-    } finally {
-      lock.unlock();
     }
   }
 

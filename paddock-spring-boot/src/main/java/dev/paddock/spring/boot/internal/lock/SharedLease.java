@@ -29,7 +29,7 @@ public final class SharedLease implements WorkScope.Sharing {
   /** Whether ShedLock is the holder, which expects its provider to refuse a second lock. */
   final boolean ofShedLock;
 
-  private final LeaseLock source;
+  private final Object source;
   private final Set<Runnable> watchers = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean watching = new AtomicBoolean();
   private volatile boolean lost;
@@ -39,11 +39,11 @@ public final class SharedLease implements WorkScope.Sharing {
   private long holdEndNanos = System.nanoTime();
 
   /** Counts the holder as the first user. */
-  SharedLease(LeaseLock source, Lease lease) {
+  SharedLease(Object source, Lease lease) {
     this(source, lease, false);
   }
 
-  public SharedLease(LeaseLock source, Lease lease, boolean ofShedLock) {
+  public SharedLease(Object source, Lease lease, boolean ofShedLock) {
     this.ofShedLock = ofShedLock;
     this.source = source;
     this.lease = lease;

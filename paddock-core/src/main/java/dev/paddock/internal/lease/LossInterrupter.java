@@ -1,0 +1,70 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.lease;
+
+import dev.paddock.Lease;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Interrupts work whose lease is lost. The work's own thread calls {@link #begin} and {@link #end}.
+ */
+public final class LossInterrupter {
+  private static final ThreadLocal<@Nullable LossInterrupter> CURRENT = new ThreadLocal<>();
+
+  private final Thread thread = Thread.currentThread();
+  private final @Nullable LossInterrupter outer = CURRENT.get();
+  private final Lease lease;
+  private final boolean enabled;
+  private final ReentrantLock lock = new ReentrantLock();
+  private volatile boolean interrupted;
+  private boolean ended;
+
+  private LossInterrupter(Lease lease, boolean enabled) {
+    this.lease = lease;
+    this.enabled = enabled;
+  }
+
+  public static LossInterrupter begin(Lease lease, boolean interruptOnLoss) {
+    LossInterrupter interrupter = new LossInterrupter(lease, interruptOnLoss);
+    CURRENT.set(interrupter);
+    return interrupter;
+  }
+
+  /** Interrupts the thread once, unless the work has ended. */
+  public void interrupt() {
+    lock.lock();
+    try {
+      if (!ended && !interrupted) {
+        interrupted = true;
+        thread.interrupt();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Clears this work's interrupt, unless enclosing work must stop too. */
+  public void end() {
+    CURRENT.set(outer);
+    lock.lock();
+    try {
+      ended = true;
+    } finally {
+      lock.unlock();
+    }
+    if (!interrupted || !Thread.interrupted()) {
+      return;
+    }
+    for (LossInterrupter each = outer; each != null; each = each.outer) {
+      if (each.interrupted) {
+        thread.interrupt();
+      } else if (each.enabled && each.lease.equals(lease)) {
+        // The enclosing work has lost the same lease, but its callback has not run yet.
+        each.interrupt();
+      }
+    }
+  }
+}
