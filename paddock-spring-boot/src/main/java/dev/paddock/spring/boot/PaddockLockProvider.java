@@ -9,7 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.PaddockException;
-import dev.paddock.StoreException;
+import dev.paddock.spring.boot.internal.lock.ExtensibleShedLock;
 import dev.paddock.spring.boot.internal.lock.LeasedMethod;
 import dev.paddock.spring.boot.internal.lock.LeasedScopes;
 import dev.paddock.spring.boot.internal.lock.LockNames;
@@ -20,7 +20,6 @@ import dev.paddock.spring.boot.internal.lock.TimedLease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -77,9 +76,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
       try {
         return tryLock(configuration, term);
       } catch (PaddockException e) {
-        if (!(e instanceof StoreException)
-            || Thread.currentThread().isInterrupted()
-            || !outage.retry()) {
+        if (!outage.awaitRetry(e)) {
           throw new LockException("Cannot acquire lock " + configuration.getName(), e);
         }
       }
@@ -136,7 +133,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     }
   }
 
-  private final class Held extends AbstractSimpleLock {
+  private final class Held extends ExtensibleShedLock {
     private final TimedLease lease;
     private final Runnable exitScope;
     private final Term term;
@@ -157,16 +154,8 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     @Override
     protected Optional<SimpleLock> doExtend(LockConfiguration next) {
       Term nextTerm = Term.of(next);
-      return switch (Outage.extend(() -> lease.extend(until(nextTerm.end())))) {
-        case EXTENDED -> Optional.of(new Held(lease, exitScope, next, nextTerm));
-        case LOST -> {
-          doUnlock();
-          yield Optional.empty();
-        }
-        case UNKNOWN ->
-            throw new LockException(
-                "Cannot extend lock " + next.getName() + ": no answer from the store");
-      };
+      return tryExtend(
+          () -> lease.extend(until(nextTerm.end())), new Held(lease, exitScope, next, nextTerm));
     }
   }
 }

@@ -72,6 +72,9 @@ final class LeasedIT {
       return "ran";
     }
 
+    @Leased(value = "request", waitTime = "10ms")
+    public void request() {}
+
     @Leased("async")
     public CompletableFuture<String> async() {
       entered.countDown();
@@ -153,7 +156,7 @@ final class LeasedIT {
           .run(
               context -> {
                 redis.pause();
-                assertThatThrownBy(context.getBean(Jobs.class)::report)
+                assertThatThrownBy(context.getBean(Jobs.class)::request)
                     .isInstanceOf(StoreException.class)
                     .hasMessageContaining("ACQUIRE");
               });

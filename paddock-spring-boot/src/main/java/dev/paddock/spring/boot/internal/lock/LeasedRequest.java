@@ -53,7 +53,7 @@ final class LeasedRequest {
     if (nested != null) {
       return nested.run();
     }
-    Optional<Lease> lease = lock.tryAcquire(name, method.options);
+    Optional<Lease> lease = newAcquisition().acquire();
     if (lease.isPresent()) {
       return begin(lease.get()).run();
     }
@@ -97,7 +97,11 @@ final class LeasedRequest {
   }
 
   CompletableFuture<Optional<Lease>> acquire() {
-    return lock.tryAcquireAsync(name, method.options);
+    return newAcquisition().acquireAsync();
+  }
+
+  private RetryingAcquisition newAcquisition() {
+    return new RetryingAcquisition(lock, name, method.options, System::nanoTime);
   }
 
   /**

@@ -8,13 +8,12 @@ import dev.paddock.LeaseLock;
 import dev.paddock.internal.lease.DirectCalls;
 import java.time.Duration;
 import java.util.Optional;
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
 
 /** The lock of a ShedLock job whose caller already holds the lease by other means. */
-public final class NestedShedLock extends AbstractSimpleLock {
+public final class NestedShedLock extends ExtensibleShedLock {
   private final SharedLease shared;
 
   private NestedShedLock(SharedLease shared, LockConfiguration configuration) {
@@ -48,15 +47,7 @@ public final class NestedShedLock extends AbstractSimpleLock {
   @Override
   protected Optional<SimpleLock> doExtend(LockConfiguration next) {
     Duration time = TimedLease.leaseTime(next.getLockAtMostFor());
-    return switch (Outage.extend(() -> DirectCalls.extend(shared.lease, time).join())) {
-      case EXTENDED -> Optional.of(new NestedShedLock(shared, next));
-      case LOST -> {
-        doUnlock();
-        yield Optional.empty();
-      }
-      case UNKNOWN ->
-          throw new LockException(
-              "Cannot extend lock " + next.getName() + ": no answer from the store");
-    };
+    return tryExtend(
+        () -> DirectCalls.extend(shared.lease, time).join(), new NestedShedLock(shared, next));
   }
 }

@@ -14,20 +14,47 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** How long one call of a lock adapter waits for a failing store. Ignores interrupts. */
+/** Retries one lock operation while the store is failing, for 10 seconds by default. */
 public final class Outage {
-  private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long PAUSE_MILLIS = 50;
+  static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration DEFAULT_LIMIT = Duration.ofSeconds(10);
 
-  private final long startNanos = System.nanoTime();
+  private final LongSupplier nanoClock;
+  private final long deadlineNanos;
 
-  /** Pauses after a failure, and returns whether to try again. */
-  public boolean retry() {
-    return System.nanoTime() - startNanos < LIMIT_NANOS
+  public Outage() {
+    this(Duration.ZERO, System::nanoTime);
+  }
+
+  /** Starts the retry period. A wait time above zero replaces the default limit. */
+  Outage(Duration waitTime, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    deadlineNanos =
+        nanoClock.getAsLong() + (waitTime.isZero() ? DEFAULT_LIMIT : waitTime).toNanos();
+  }
+
+  Duration remaining() {
+    return Duration.ofNanos(Math.max(0, deadlineNanos - nanoClock.getAsLong()));
+  }
+
+  boolean canRetry(@Nullable Throwable error) {
+    return error instanceof StoreException && !remaining().isZero();
+  }
+
+  /** Pauses and returns true if the error can be retried and the thread is not interrupted. */
+  public boolean awaitRetry(Throwable error) {
+    return canRetry(error) && !Thread.currentThread().isInterrupted() && awaitRetry();
+  }
+
+  /** Pauses and returns true if there is time for another attempt. Ignores interrupts. */
+  boolean awaitRetry() {
+    return !remaining().isZero()
         && new CompletableFuture<Boolean>()
-            .completeOnTimeout(true, PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+            .completeOnTimeout(true, PAUSE.toNanos(), TimeUnit.NANOSECONDS)
             .join();
   }
 
@@ -37,7 +64,7 @@ public final class Outage {
     ExtensionOutcome outcome;
     do {
       outcome = extension.get();
-    } while (outcome == ExtensionOutcome.UNKNOWN && outage.retry());
+    } while (outcome == ExtensionOutcome.UNKNOWN && outage.awaitRetry());
     return outcome;
   }
 
@@ -52,7 +79,7 @@ public final class Outage {
     Outage outage = new Outage();
     LeaseOutcome outcome = release.join();
     boolean pending = outcome == LeaseOutcome.UNKNOWN;
-    while (pending && outage.retry()) {
+    while (pending && outage.awaitRetry()) {
       pending = isPending(leases, lease, hold);
     }
     return outcome;

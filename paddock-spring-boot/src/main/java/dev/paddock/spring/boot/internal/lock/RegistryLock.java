@@ -151,7 +151,7 @@ public class RegistryLock implements Lock {
         return requestOnce(
             options, Math.max(0, waitNanos - (System.nanoTime() - start)), interruptibly);
       } catch (CannotAcquireLockException e) {
-        if (!(e.getCause() instanceof StoreException) || !outage.retry()) {
+        if (!(e.getCause() instanceof StoreException) || !outage.awaitRetry()) {
           throw e;
         }
       }

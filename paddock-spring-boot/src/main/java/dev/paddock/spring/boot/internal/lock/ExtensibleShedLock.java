@@ -1,0 +1,35 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.ExtensionOutcome;
+import java.util.Optional;
+import java.util.function.Supplier;
+import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
+
+/** A ShedLock lock that is extended by extending its lease. */
+public abstract class ExtensibleShedLock extends AbstractSimpleLock {
+  protected ExtensibleShedLock(LockConfiguration configuration) {
+    super(configuration);
+  }
+
+  /** Runs the extension and returns {@code extended}, or unlocks if the lease was lost. */
+  protected final Optional<SimpleLock> tryExtend(
+      Supplier<ExtensionOutcome> extension, SimpleLock extended) {
+    return switch (Outage.extend(extension)) {
+      case EXTENDED -> Optional.of(extended);
+      case LOST -> {
+        doUnlock();
+        yield Optional.empty();
+      }
+      case UNKNOWN ->
+          throw new LockException(
+              "Cannot extend lock " + lockConfiguration.getName() + ": no answer from the store");
+    };
+  }
+}

@@ -1,0 +1,96 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import dev.paddock.Lease;
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import dev.paddock.StoreException;
+import dev.paddock.internal.lease.DirectCalls;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Acquires the lease for one {@code @Leased} call, and retries while the store is failing. A
+ * refusal is never retried, because the job would run again after its holder.
+ */
+final class RetryingAcquisition {
+  private final LeaseLock lock;
+  private final String name;
+  private final LeaseOptions options;
+  private final Outage outage;
+  private final CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
+  private volatile CompletableFuture<?> currentAttempt = result;
+
+  RetryingAcquisition(LeaseLock lock, String name, LeaseOptions options, LongSupplier nanoClock) {
+    this.lock = lock;
+    this.name = name;
+    this.options = options;
+    this.outage = new Outage(options.waitTime(), nanoClock);
+  }
+
+  Optional<Lease> acquire() {
+    for (LeaseOptions next = options; ; next = withRemainingWait()) {
+      try {
+        return lock.tryAcquire(name, next);
+      } catch (StoreException e) {
+        if (!outage.awaitRetry(e)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** Acquires without holding a thread. Cancelling the future stops the wait and the retries. */
+  CompletableFuture<Optional<Lease>> acquireAsync() {
+    track(lock.tryAcquireAsync(name, options), null);
+    var unused = result.whenComplete((lease, error) -> currentAttempt.cancel(false));
+    return result;
+  }
+
+  private void retryAsync() {
+    if (result.isDone()) {
+      return;
+    }
+    try {
+      track(lock.tryAcquireAsync(name, withRemainingWait()), Thread.currentThread());
+    } catch (RuntimeException e) {
+      track(CompletableFuture.failedFuture(e), Thread.currentThread());
+    }
+  }
+
+  private void track(CompletableFuture<Optional<Lease>> attempt, @Nullable Thread timerThread) {
+    currentAttempt = attempt;
+    if (result.isDone()) {
+      attempt.cancel(false);
+    }
+    var unused =
+        attempt.whenComplete(
+            (lease, error) -> {
+              if (outage.canRetry(error)) {
+                var unusedTimer = Timers.after(Outage.PAUSE, this::retryAsync);
+              } else if (Thread.currentThread().equals(timerThread)) {
+                // The application's stages may block, so they must not run on the JDK's timer.
+                result.defaultExecutor().execute(() -> complete(lease, error));
+              } else {
+                complete(lease, error);
+              }
+            });
+  }
+
+  private void complete(Optional<Lease> lease, @Nullable Throwable error) {
+    if (error != null) {
+      result.completeExceptionally(error);
+    } else if (!result.complete(lease)) {
+      lease.ifPresent(DirectCalls::giveBack);
+    }
+  }
+
+  private LeaseOptions withRemainingWait() {
+    return options.waitTime().isZero() ? options : options.waitTime(outage.remaining());
+  }
+}

@@ -1,0 +1,81 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.lock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import dev.paddock.PaddockClosedException;
+import dev.paddock.StoreException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** How the retries end if the store never returns. */
+@Timeout(60)
+final class RetryingAcquisitionTest {
+  private static final Duration LIMIT = Duration.ofSeconds(30);
+
+  private final AtomicLong now = new AtomicLong();
+  private final LeaseLock lock =
+      LeaseLock.newBuilder()
+          .store(
+              (env, options) -> {
+                throw new StoreException("down", null, false);
+              })
+          .startWithoutStore(true)
+          .build();
+
+  @AfterEach
+  void close() {
+    lock.close();
+  }
+
+  private RetryingAcquisition acquisition(int waitSeconds) {
+    return new RetryingAcquisition(
+        lock, "job", LeaseOptions.defaults().waitTime(Duration.ofSeconds(waitSeconds)), now::get);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 10", "2, 2", "60, 60"})
+  void retries_endAfterTheWaitTimeOrTenSeconds(int waitSeconds, int limitSeconds) {
+    RetryingAcquisition async = acquisition(waitSeconds);
+    RetryingAcquisition blocking = acquisition(waitSeconds);
+    now.set(Duration.ofSeconds(limitSeconds).toNanos() - 1);
+    var result = async.acquireAsync();
+    var thread = new CompletableFuture<Thread>();
+    var unused = result.whenComplete((lease, error) -> thread.complete(Thread.currentThread()));
+    assertThat(result).isNotDone();
+
+    now.incrementAndGet();
+    assertThat(thread)
+        .succeedsWithin(LIMIT)
+        .asString()
+        .doesNotContainIgnoringCase("DelayScheduler");
+    assertThatThrownBy(result::join).hasCauseInstanceOf(StoreException.class);
+    assertThatThrownBy(blocking::acquire).isInstanceOf(StoreException.class);
+  }
+
+  @Test
+  void retries_endWhenTheLockIsClosed() {
+    var result = acquisition(0).acquireAsync();
+    lock.close();
+    assertThatThrownBy(result::get).hasCauseInstanceOf(PaddockClosedException.class);
+  }
+
+  @Test
+  void retries_endWhenTheThreadIsInterrupted() {
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(acquisition(0)::acquire).isInstanceOf(StoreException.class);
+    assertThat(Thread.interrupted()).isTrue();
+  }
+}
