@@ -41,11 +41,17 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <p>A lease can be lost while the method is still running, which is logged as a warning. If a
  * second run would do damage, pass the fencing token from {@link CurrentLease} to the resource, so
- * that it can reject the former holder. If the lock store is unavailable, the method does not run,
- * and the call fails with a {@link dev.paddock.StoreException}.
+ * that it can reject the former holder.
+ *
+ * <p>If the lock store is slow or down, the call retries for 10 seconds, or for its {@link
+ * #waitTime} if that is above zero. It then fails with a {@link dev.paddock.StoreException}, and
+ * the method does not run. A blocking call holds its thread for that time plus the last attempt's
+ * timeout, so set a short {@code waitTime} on methods that serve requests. Methods that return a
+ * {@code CompletionStage} or a publisher, and {@code suspend} functions, hold no thread.
  *
  * <p>As with other Spring annotations, calls from the same object bypass the proxy and take no
  * lock. A method that cannot be proxied, such as a private, static or final one, fails at startup.
+ * So does an init or destroy method, such as one with {@code @PostConstruct}.
  *
  * <p>Write durations as {@code 30s}, {@code 10m} or {@code PT1H}. All string attributes support
  * property placeholders.
@@ -57,7 +63,8 @@ import org.springframework.aot.hint.annotation.Reflective;
 public @interface Leased {
   /**
    * The name of the lock. The full name, including {@code paddock.leases.name-prefix} and the
-   * {@link #key}, must have 1 to 200 characters.
+   * {@link #key}, must have 1 to 200 characters. The name cannot refer to a parameter; use the key
+   * for that.
    */
   String value();
 
@@ -66,6 +73,12 @@ public @interface Leased {
    * its own lock. Its text is appended to the name after a colon. The value must not be null, and
    * must have a {@code toString()} that is the same in every JVM. By default, all calls share one
    * lock.
+   *
+   * <p>Set {@link #whenHeld} too, unless calls may be dropped:
+   *
+   * <pre>
+   * &#64;Leased(value = "account", key = "#id", waitTime = "5s", whenHeld = Leased.WhenHeld.FAIL)
+   * </pre>
    */
   String key() default "";
 
@@ -113,7 +126,8 @@ public @interface Leased {
   enum WhenHeld {
     /**
      * The call is skipped. It returns null, an empty {@code Optional}, an empty publisher or a
-     * future of null.
+     * future of null. If the method has a key or a wait time, Paddock logs a warning, at most once
+     * a minute for each method.
      */
     SKIP,
     /** The call fails with a {@link dev.paddock.LeaseTimeoutException}. */

@@ -29,7 +29,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration
 class LeasedSuspendIT {
     @EnableAutoConfiguration
     open class Jobs {
-        @Leased("job", key = "#region")
+        @Leased("job", key = "#region", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun run(region: String, work: suspend () -> Unit): String? {
             val name = currentCoroutineContext()[ReactorContext]!!.context.get(Lease::class.java).name()
             work()

@@ -18,6 +18,8 @@ import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisServerProcess;
+import jakarta.annotation.PostConstruct;
+import jakarta.annotation.PreDestroy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -105,12 +108,12 @@ final class LeasedLifetimeIT {
       return "ran";
     }
 
-    @Leased(value = "key", key = "#p0")
+    @Leased(value = "key", key = "#p0", whenHeld = Leased.WhenHeld.FAIL)
     public String key(Object key) {
       return CurrentLease.get().orElseThrow().name();
     }
 
-    @Leased(value = "key", key = "'x' + #p0")
+    @Leased(value = "key", key = "'x' + #p0", whenHeld = Leased.WhenHeld.FAIL)
     public String joined(Object key) {
       return CurrentLease.get().orElseThrow().name();
     }
@@ -130,13 +133,73 @@ final class LeasedLifetimeIT {
     @Leased("a")
     public void fine() {}
 
-    @Leased(value = "a", key = "#regoin")
+    @Leased(value = "a", key = "#regoin", whenHeld = Leased.WhenHeld.FAIL)
     public void work(String region) {}
   }
 
   static class TooLong {
     @Leased(value = "a", atLeastFor = "2d")
     public void work() {}
+  }
+
+  static class TemplateInName {
+    @Leased("hotel-#{#hotel}")
+    public void work(String hotel) {}
+  }
+
+  static class ParameterInName {
+    @Leased("'hotel-' + #hotel")
+    public void work(String hotel) {}
+  }
+
+  static class TemplateInKey {
+    @Leased(value = "a", key = "'#{#hotel}'", whenHeld = Leased.WhenHeld.FAIL)
+    public void work(String hotel) {}
+  }
+
+  static class UnusualNames {
+    @Leased("#{'a#id'}-#{'b,c'.split(',').^[#this == 'c']}-#1-Jobs#id")
+    public String fixed(String id) {
+      return CurrentLease.get().orElseThrow().name();
+    }
+
+    @Leased(value = "a#{#id}", key = "#id", whenHeld = Leased.WhenHeld.FAIL)
+    public String keyed(String id) {
+      return CurrentLease.get().orElseThrow().name();
+    }
+  }
+
+  static class AtStart {
+    @PostConstruct
+    @Leased("a")
+    public void work() {
+      throw new AssertionError("ran without its lock");
+    }
+  }
+
+  static class Initializing implements InitializingBean {
+    @Override
+    @Leased("a")
+    public void afterPropertiesSet() {}
+  }
+
+  static class AtStop {
+    @PreDestroy
+    @Leased("a")
+    public void work() {}
+  }
+
+  static class Skipping {
+    @Leased("taken:7")
+    public void scheduled() {}
+
+    @Leased(value = "taken:7", waitTime = "1ms")
+    public void waiting() {}
+
+    @Leased(value = "taken", key = "#id", whenHeld = Leased.WhenHeld.SKIP)
+    public Mono<Integer> keyed(int id) {
+      return Mono.just(id);
+    }
   }
 
   record Route(Set<String> stops) {}
@@ -160,6 +223,56 @@ final class LeasedLifetimeIT {
                 assertThat(context)
                     .getFailure()
                     .hasStackTraceContaining("@Leased on " + type.getName() + ".work()"));
+  }
+
+  private static void assertStartupFails(ApplicationContextRunner runner, String advice) {
+    runner.run(context -> assertThat(context).getFailure().hasStackTraceContaining(advice));
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {TemplateInName.class, ParameterInName.class, TemplateInKey.class})
+  void misplacedParameter_failsAtStartup(Class<?> type) {
+    assertStartupFails(runner().withBean(type), "key = \"#hotel\"");
+  }
+
+  @Test
+  void names_thatNeedNoArgument_areAccepted() {
+    runner()
+        .withBean(UnusualNames.class)
+        .run(
+            context -> {
+              UnusualNames names = context.getBean(UnusualNames.class);
+              assertThat(names.fixed("7")).isEqualTo("a#id-c-#1-Jobs#id");
+              assertThat(names.keyed("7")).isEqualTo("a:7");
+            });
+  }
+
+  @Test
+  void lifecycleCallback_failsAtStartup() {
+    String advice = "@EventListener(ApplicationReadyEvent.class)";
+    assertStartupFails(runner().withBean(AtStart.class), advice);
+    assertStartupFails(runner().withBean(Initializing.class), advice);
+    assertStartupFails(
+        runner().withBean(Jobs.class, Jobs::new, bean -> bean.setInitMethodName("daily")), advice);
+    assertStartupFails(runner().withBean(AtStop.class), "@EventListener(ContextClosedEvent.class)");
+  }
+
+  @Test
+  void skippedCall_warnsOnlyWithAKeyOrAWait(CapturedOutput output) {
+    assertThat(other.tryAcquire("taken:7", LeaseOptions.defaults().renewUntilReleased()))
+        .isPresent();
+    runner()
+        .withBean(Skipping.class)
+        .run(
+            context -> {
+              Skipping jobs = context.getBean(Skipping.class);
+              jobs.scheduled();
+              jobs.waiting();
+              assertThat(jobs.keyed(7).block(LIMIT)).isNull();
+            });
+    assertThat(output)
+        .contains("waiting(): skipped", "keyed(): skipped", "whenHeld = FAIL")
+        .doesNotContain("scheduled()");
   }
 
   @Test

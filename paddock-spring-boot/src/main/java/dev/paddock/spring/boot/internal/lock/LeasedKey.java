@@ -16,6 +16,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,14 +38,33 @@ import org.springframework.util.ReflectionUtils;
 public final class LeasedKey {
   private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
 
+  /** Matches a variable inside <code>#{...}</code>, skipping string literals. */
+  private static final Pattern TEMPLATE_VARIABLE =
+      Pattern.compile("#\\{(?:'[^']*'|\"[^\"]*\"|[^}'\"])*?(#(?!this\\b|root\\b)\\w+)");
+
+  private static final Pattern BARE_VARIABLE = Pattern.compile("(?<!\\w)#\\w+");
+
   private final SpelExpression expression;
   private final Method method;
 
   LeasedKey(String source, Method method) {
     this.expression = new SpelExpressionParser().parseRaw(source);
     this.method = method;
-    Map<String, Class<?>> variables =
-        new HashMap<>(Map.of("#root", Object.class, "#this", Object.class));
+    Map<String, Class<?>> variables = parameterTypes(method);
+    variables.putIfAbsent("#root", Object.class);
+    variables.putIfAbsent("#this", Object.class);
+    checkVariables(expression.getAST(), variables.keySet());
+    Class<?> type = variables.get(source.strip());
+    if (type != null
+        && Modifier.isFinal(type.getModifiers())
+        && !type.isPrimitive()
+        && !type.isArray()) {
+      requireToString(type);
+    }
+  }
+
+  private static Map<String, Class<?>> parameterTypes(Method method) {
+    Map<String, Class<?>> variables = new HashMap<>();
     var names = NAMES.getParameterNames(method);
     Class<?>[] types = method.getParameterTypes();
     for (int i = 0; names != null && i < names.length; i++) {
@@ -53,14 +74,42 @@ public final class LeasedKey {
       variables.put("#p" + i, types[i]);
       variables.put("#a" + i, types[i]);
     }
-    checkVariables(expression.getAST(), variables.keySet());
-    Class<?> type = variables.get(source.strip());
-    if (type != null
-        && Modifier.isFinal(type.getModifiers())
-        && !type.isPrimitive()
-        && !type.isArray()) {
-      requireToString(type);
+    return variables;
+  }
+
+  /** Rejects a parameter in text that is resolved once at startup, where it has no value. */
+  static void rejectMisplacedParameters(Leased leased, Method method) {
+    Set<String> parameters = parameterTypes(method).keySet();
+    Stream<String> inName =
+        Stream.concat(
+                templateVariables(leased.value()),
+                bareVariables(leased.value()).filter(parameters::contains))
+            // If the key has the parameter too, each value does get its own lock.
+            .filter(variable -> bareVariables(leased.key()).noneMatch(variable::equals));
+    Stream<String> elsewhere =
+        Stream.of(
+                leased.key(),
+                leased.leaseTime(),
+                leased.renewFor(),
+                leased.waitTime(),
+                leased.atLeastFor())
+            .flatMap(LeasedKey::templateVariables);
+    String misplaced = Stream.concat(inName, elsewhere).findFirst().orElse(null);
+    if (misplaced != null && !parameters.isEmpty()) {
+      throw new IllegalArgumentException(
+          "the name and any #{...} are resolved once at startup, so they cannot use a parameter."
+              + " For one lock per value, write a fixed name and key = \""
+              + misplaced
+              + "\", whenHeld = FAIL");
     }
+  }
+
+  private static Stream<String> templateVariables(String text) {
+    return TEMPLATE_VARIABLE.matcher(text).results().map(match -> match.group(1));
+  }
+
+  private static Stream<String> bareVariables(String text) {
+    return BARE_VARIABLE.matcher(text).results().map(MatchResult::group);
   }
 
   private static void checkVariables(SpelNode node, Set<String> known) {

@@ -37,6 +37,7 @@ public final class LeasedMethod {
   private final String base;
   private final @Nullable LeasedKey key;
   private final boolean failWhenHeld;
+  private final SkipWarning skipWarning;
 
   LeasedMethod(
       Leased leased,
@@ -45,6 +46,8 @@ public final class LeasedMethod {
       PaddockProperties.LeaseSettings settings,
       UnaryOperator<String> resolve) {
     this.method = method;
+    LeasedKey.rejectMisplacedParameters(leased, method);
+    skipWarning = new SkipWarning(text -> log.warn(describe(method) + text), System::nanoTime);
     transactions = new JoinedTransactions(method, target);
     returned = method.getReturnType();
     suspending = KotlinDetector.isSuspendingFunction(method);
@@ -147,6 +150,10 @@ public final class LeasedMethod {
   void onHeld(String name) {
     if (failWhenHeld) {
       throw held(name);
+    }
+    // A scheduled job expects to be skipped. A call with a key or a wait usually has its own work.
+    if (key != null || !options.waitTime().isZero()) {
+      skipWarning.onSkip();
     }
     log.debug("skipped: another owner holds the lease \"" + name + "\"");
   }

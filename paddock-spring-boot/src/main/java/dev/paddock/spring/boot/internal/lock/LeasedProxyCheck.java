@@ -16,15 +16,22 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ConcurrentReferenceHashMap;
+import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -55,7 +62,9 @@ public final class LeasedProxyCheck
   /** Before the bean has its proxy, so that Spring can still resolve a cycle with the lock. */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
-    if (!leased.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods).isEmpty()) {
+    List<Method> methods = leased.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods);
+    if (!methods.isEmpty()) {
+      methods.forEach(method -> rejectLifecycleCallback(bean, name, method));
       ((LeasedMethods) beans.getBean(LeasedMethods.ADVISOR_NAME, Advisor.class).getAdvice())
           .prepare();
     }
@@ -79,6 +88,39 @@ public final class LeasedProxyCheck
         check(bean);
       }
     }
+  }
+
+  private void rejectLifecycleCallback(Object bean, String beanName, Method method) {
+    if (method.getParameterCount() > 0) {
+      return;
+    }
+    String name = method.getName();
+    AbstractBeanDefinition definition =
+        beans.containsBeanDefinition(beanName)
+                && beans.getMergedBeanDefinition(beanName) instanceof AbstractBeanDefinition found
+            ? found
+            : new RootBeanDefinition();
+    boolean init =
+        hasCommonAnnotation(method, "PostConstruct")
+            || (bean instanceof InitializingBean && name.equals("afterPropertiesSet"))
+            || ObjectUtils.containsElement(definition.getInitMethodNames(), name);
+    boolean destroy =
+        hasCommonAnnotation(method, "PreDestroy")
+            || (bean instanceof DisposableBean && name.equals("destroy"))
+            || ObjectUtils.containsElement(definition.getDestroyMethodNames(), name);
+    if (init || destroy) {
+      throw new IllegalStateException(
+          LeasedMethod.describe(method)
+              + "Spring calls init and destroy methods without the proxy, so it would take no lock;"
+              + " use @EventListener("
+              + (init ? "ApplicationReadyEvent" : "ContextClosedEvent")
+              + ".class) instead");
+    }
+  }
+
+  private static boolean hasCommonAnnotation(Method method, String simpleName) {
+    return MergedAnnotations.from(method, SearchStrategy.TYPE_HIERARCHY)
+        .isPresent("jakarta.annotation." + simpleName);
   }
 
   private void check(Object bean) {
