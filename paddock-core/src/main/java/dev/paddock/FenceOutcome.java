@@ -11,11 +11,7 @@ package dev.paddock;
  */
 public sealed interface FenceOutcome {
 
-  /**
-   * Returns the token that the write carried.
-   *
-   * @return the token
-   */
+  /** Returns the token that the write carried. */
   long token();
 
   /** Returns whether the write was accepted. */

@@ -31,7 +31,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>If the store is slow or down, the lease stays valid for the time already granted, and each
  * method returns within the store's timeout. Validity counts from before the request was sent, on
- * both the monotonic clock and the wall clock, and ends as soon as either has run out.
+ * both the monotonic clock and the wall clock, and ends as soon as either has run out. It is
+ * shortened by 1% and 2 ms to allow for clock drift.
  *
  * <p>A lease is thread-safe, and any thread may extend or release it. Releasing is idempotent and
  * stops renewal.
@@ -87,10 +88,10 @@ public interface Lease extends AutoCloseable {
   /**
    * Keeps the lease for the given time from now, even beyond {@code renewFor}. Never shortens it.
    * If the store cannot grant that much in one step, the lease is renewed in the background until
-   * then, and {@link #remaining()} reports only the part granted so far.
+   * then, and {@link #remaining()} reports only the part granted so far. If the holder crashes,
+   * that part still blocks others, for up to a day on Redis and etcd.
    *
    * @param duration 1 ms to 365 days
-   * @return the outcome
    * @throws IllegalArgumentException if the duration is out of range
    * @throws PaddockInterruptedException if the thread is interrupted; the extension may still
    *     happen
@@ -123,11 +124,7 @@ public interface Lease extends AutoCloseable {
     throw new UnsupportedOperationException(getClass().getName() + " cannot delay a release");
   }
 
-  /**
-   * Returns the label of the holding process, see {@link LeaseLock.Builder#holder}.
-   *
-   * @return the label; empty if unknown
-   */
+  /** Returns the holder's {@linkplain LeaseLock.Builder#holder label}, or "" if it is unknown. */
   default String holder() {
     return "";
   }
@@ -135,7 +132,9 @@ public interface Lease extends AutoCloseable {
   /**
    * Registers a callback that runs on the executor when the lease is lost. If the lease is about to
    * expire, the callback is triggered early by a tenth of the lease time, up to 100 ms, so that the
-   * work can stop in time. A pause of this process can delay it.
+   * work can stop in time. Work that ends within that margin still counts as released. A pause of
+   * this process or a jump of its wall clock can delay the callback, so it cannot replace a fencing
+   * token.
    *
    * <p>The callback runs immediately if the lease is already lost, and is not triggered once the
    * lease has been released. You can register several callbacks, and each runs at most once.

@@ -23,7 +23,8 @@ public sealed interface LeaseEvent {
   record Acquired(String name, long token, Duration waited) implements LeaseEvent {}
 
   /**
-   * A caller did not get the lease because someone else held it.
+   * A caller did not get the lease because someone else held it. Refusals after long waits mean
+   * that the work takes longer than {@code waitTime}.
    *
    * @param name the name of the lock
    * @param waited how long the caller waited, including the request
@@ -49,18 +50,24 @@ public sealed interface LeaseEvent {
 
   /** Why a lease was lost. */
   enum LossReason {
-    /** The lease has expired or is about to, because it was not extended in time. */
+    /**
+     * The lease has expired or is about to, because it was not extended in time. If the store was
+     * slow or the process paused, raise {@code leaseTime}.
+     */
     RAN_OUT,
-    /** The lease is about to expire because renewal reached its limit, such as {@code renewFor}. */
+    /**
+     * The lease is about to expire because renewal reached its limit, such as {@code renewFor}.
+     * Either the work hangs, or the limit is too short.
+     */
     HELD_TOO_LONG,
-    /** The store reported that the lease is gone or belongs to someone else. */
+    /** The lease is gone or has another owner, as after a failover, flush, eviction or delete. */
     TAKEN,
     /** The {@link LeaseLock} was closed. */
     CLOSED
   }
 
   /**
-   * The holder released a lease.
+   * The holder released a lease. A small margin means that a slower call would lose its lock.
    *
    * @param name the name of the lock
    * @param token its fencing token

@@ -51,9 +51,10 @@ import org.jspecify.annotations.Nullable;
  * LeaseOutcome} and a {@link LeaseEvent}.
  *
  * <p><b>Waiting.</b> Waiters in one process are served in arrival order, but there is no strict
- * order between processes. If the store is slow or down, acquiring fails with a {@link
- * StoreException} within {@code waitTime} plus the store's timeout. A lease that the attempt may
- * have obtained is released in the background.
+ * order between processes. A newcomer may overtake waiters, and a process may pass the lock among
+ * its own threads, each time with a new token, before the next process gets it. If the store is
+ * slow or down, acquiring fails with a {@link StoreException} within {@code waitTime} plus the
+ * store's timeout. A lease that the attempt may have obtained is released in the background.
  *
  * <p>This class is thread-safe. One instance serves any number of lock names, so create one per
  * store and close it at shutdown. Callbacks and asynchronous work run on Paddock's executor, and
@@ -115,8 +116,9 @@ public final class LeaseLock implements AutoCloseable {
    * @return the lease, or empty if it was still taken after {@code waitTime}
    * @throws IllegalArgumentException if the name is malformed, the lease time is outside the
    *     store's limits, or {@code renewFor} is shorter than the lease time
-   * @throws StoreException if the store failed or timed out; a lease that it may have granted is
-   *     released in the background
+   * @throws StoreException if the store failed, timed out, or granted the lease too late for it to
+   *     be valid, or if an earlier lease that is still being released may have blocked the only
+   *     attempt; a lease that it may have granted is released in the background
    * @throws PaddockInterruptedException if the thread was interrupted; a lease that the store may
    *     have granted is released in the background
    * @throws PaddockClosedException if this lock is closed before or during the call
@@ -128,7 +130,7 @@ public final class LeaseLock implements AutoCloseable {
   /**
    * Like {@link #tryAcquire}, but does not block. Cancelling the future, or completing it as {@code
    * orTimeout} does, stops the wait. A lease that is granted anyway is released, without its
-   * minimum hold.
+   * minimum hold. Cancelling a derived stage, such as that of {@code thenApply}, has no effect.
    *
    * @return a future of the lease, which is empty if the lease was still taken after {@code
    *     waitTime}; the future fails with {@link StoreException} if the store failed
@@ -382,7 +384,6 @@ public final class LeaseLock implements AutoCloseable {
      * Sets the label that identifies this process in {@link LeaseLock#inspect} and in tools.
      *
      * @param label 1 to 200 characters, no control characters; {@code host:pid} by default
-     * @return this
      * @throws IllegalArgumentException if it is malformed
      * @throws IllegalStateException if it was set before
      */
@@ -403,7 +404,6 @@ public final class LeaseLock implements AutoCloseable {
      * store. All clients of one store need the same epoch.
      *
      * @param epoch 0 to 127; 0 by default
-     * @return this
      * @throws IllegalArgumentException if it is out of range
      * @throws IllegalStateException if it was set before
      */

@@ -78,7 +78,6 @@ public final class LeaseOptions {
    * </ul>
    *
    * @param duration within the store's limits; 30 seconds by default
-   * @return a copy
    * @throws IllegalArgumentException if it is not between 1 ms and 1 day. The store's limits are
    *     checked when the lease is acquired
    */
@@ -99,7 +98,6 @@ public final class LeaseOptions {
    * splits the vote with others is repeated, which can take up to three times as long.
    *
    * @param duration 0 (one attempt) to 1 day; 0 by default
-   * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
   public LeaseOptions waitTime(Duration duration) {
@@ -118,7 +116,6 @@ public final class LeaseOptions {
    * After that the lease expires and is reported as lost, so a hung worker cannot keep it forever.
    *
    * @param longest 1 ms to 1 day; acquiring fails if it is shorter than the lease time
-   * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
   public LeaseOptions renewFor(Duration longest) {
@@ -135,10 +132,8 @@ public final class LeaseOptions {
   /**
    * Interrupts the work when the lease is {@linkplain Lease#onLost lost}. This applies to {@link
    * LeaseLock#runIfAcquired} and the other methods that run work, but not to {@link
-   * LeaseLock#tryAcquire}. The interrupt is cleared when the work ends. Asynchronous work is
-   * cancelled instead.
-   *
-   * @return a copy
+   * LeaseLock#tryAcquire}. The interrupt is cleared when the work ends, unless enclosing work has
+   * this option and has lost its lease too. Asynchronous work is cancelled instead.
    */
   public LeaseOptions interruptOnLoss() {
     return new LeaseOptions(leaseTime, waitTime, holdTimeMax, true, onLost, holdAtLeast, portable);
@@ -149,7 +144,6 @@ public final class LeaseOptions {
    * Lease#onLost}.
    *
    * @param callback receives the lease, on the executor
-   * @return a copy
    */
   public LeaseOptions onLost(Consumer<Lease> callback) {
     return new LeaseOptions(
@@ -168,7 +162,6 @@ public final class LeaseOptions {
    * lease is longer, that is used.
    *
    * @param duration 1 ms to 365 days
-   * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
   public LeaseOptions portableLeaseTime(Duration duration) {
@@ -185,8 +178,6 @@ public final class LeaseOptions {
   /**
    * Renews the lease until it is released or lost, as leader election needs. Prefer {@link
    * #renewFor} for jobs: with this option a hung worker keeps the lease while its process lives.
-   *
-   * @return a copy
    */
   public LeaseOptions renewUntilReleased() {
     return new LeaseOptions(
@@ -202,7 +193,6 @@ public final class LeaseOptions {
    * crashes before releasing, the hold lasts no longer than the store's longest lease.
    *
    * @param duration 0 to 365 days; 0 by default
-   * @return a copy
    * @throws IllegalArgumentException if it is out of range
    */
   public LeaseOptions holdAtLeast(Duration duration) {
@@ -216,11 +206,7 @@ public final class LeaseOptions {
         portable);
   }
 
-  /**
-   * Returns the minimum time for which others are kept out.
-   *
-   * @return the duration; zero for none
-   */
+  /** Returns the minimum time for which others are kept out, or zero if there is none. */
   public Duration holdAtLeast() {
     return holdAtLeast;
   }

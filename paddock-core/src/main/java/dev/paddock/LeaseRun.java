@@ -19,7 +19,7 @@ public record LeaseRun<T>(boolean ran, @Nullable T value, @Nullable LeaseOutcome
   private static final LeaseRun<?> SKIPPED = new LeaseRun<>(false, null, null);
 
   /** Returns the result for work that was skipped because the lease was taken. */
-  @SuppressWarnings("unchecked") // It has no value.
+  @SuppressWarnings("unchecked") // The shared instance holds no value of type T.
   public static <T> LeaseRun<T> skipped() {
     return (LeaseRun<T>) SKIPPED;
   }

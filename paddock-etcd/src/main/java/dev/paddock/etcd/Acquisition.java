@@ -10,15 +10,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** What this store knows of one of its own acquisitions, from the request to the release. */
+/** The local state of one of this store's leases, from its request to its release. */
 final class Acquisition {
   /*
-   * GRANTING -> WRITING -> HELD, or GRANTING -> STOPPED.
+   * The state goes from GRANTING through WRITING to HELD, or from GRANTING to STOPPED.
    *
-   * GRANTING  the etcd lease was asked for; no key can exist.
-   * WRITING   the key was asked for: it may exist, or may still come as long as the etcd lease lives.
-   * HELD      the key is there.
-   * STOPPED   given up before the key was asked for.
+   * GRANTING  The etcd lease has been requested. The key cannot exist yet.
+   * WRITING   The put has been sent. It can take effect for as long as the etcd lease lives.
+   * HELD      The key exists.
+   * STOPPED   The acquisition was abandoned before the put was sent.
    */
   enum State {
     GRANTING,
@@ -48,7 +48,7 @@ final class Acquisition {
     expiry.getAndSet(timer).cancel();
   }
 
-  /** Goes on to ask for the key; false if that is no longer wanted. */
+  /** Moves to WRITING, or returns false if the acquisition was abandoned. */
   boolean write(KeyTtl granted, long seconds) {
     lock.lock();
     try {
@@ -64,7 +64,7 @@ final class Acquisition {
     }
   }
 
-  /** The key is there; the answer to who asked for it. */
+  /** Records that the key exists, and returns the reply for the caller. */
   LeaseReply held(long createRevision, long validMillis) {
     lock.lock();
     try {
@@ -78,7 +78,7 @@ final class Acquisition {
     }
   }
 
-  /** Keeps the key from being asked for, if it has not been; tells in which state it was. */
+  /** Prevents the put if it has not been sent yet, and returns the previous state. */
   State stop() {
     lock.lock();
     try {
@@ -107,7 +107,7 @@ final class Acquisition {
     }
   }
 
-  /** The TTL of the first etcd lease, which is part of the key's value. */
+  /** Returns the TTL of the first etcd lease, which is part of the key's value. */
   long ttlSeconds() {
     lock.lock();
     try {

@@ -35,13 +35,13 @@ final class Commands {
     this.timeout = timeout;
   }
 
-  /** Sends; completes exceptionally with a {@link dev.paddock.StoreException} only. */
+  /** Sends a command. Every failure is reported as a {@link dev.paddock.StoreException}. */
   <T> CompletableFuture<T> send(
       String operation, String name, Function<Client, ? extends CompletionStage<T>> command) {
     return send(operation, name, command, unused -> {});
   }
 
-  /** Sends, and passes duplicate or late answers to {@code surplus}. */
+  /** Sends a command, and passes duplicate or late replies to {@code onExtraReply}. */
   <T> CompletableFuture<T> send(
       String operation,
       String name,

@@ -42,26 +42,25 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Leases as keys under etcd leases. */
+/** Stores each lock as an etcd key that is attached to its own etcd lease. */
 final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
   /*
-   * ACQUIRE  grant an etcd lease, then in one transaction: no key -> put it under that etcd lease. The
-   *          create revision is the token. An etcd lease serves one acquisition only: etcd's own locks
-   *          are per etcd lease, and so would be a revocation.
-   * EXTEND   keep the etcd lease alive, and only then read the key. Neither answer is enough alone:
-   *          - The keep-alive is answered by whoever thinks to be the leader, out of its memory. A
-   *            leader that was paused or cut off may answer after its successor has begun to count the
-   *            lease's time by itself. So the read, which a majority confirms, must come from the same
-   *            Raft term as the keep-alive: then no successor had been elected when it was answered.
-   *          - "No such lease" may come from a new leader that has not caught up. Only the read tells.
-   *          An extension by another duration than the etcd lease's moves the key instead; see KeyTtl.
-   * EXPIRE   read the key, grant an etcd lease, then in one transaction: the key is unchanged -> put it
-   *          under the new etcd lease. Such a move keeps the create revision, and so the token.
-   * RELEASE  in one transaction: the value is ours -> delete. Then the etcd lease is revoked, since a
-   *          put whose outcome is unknown may still be on its way: without its etcd lease it fails.
+   * ACQUIRE  Grants an etcd lease, then puts the key under it in a transaction if the key is
+   *          absent. The create revision is the fencing token. Acquisitions never share an etcd
+   *          lease, because revoking it would release all of them.
+   * EXTEND   Sends a keep-alive, then reads the key. The keep-alive alone is not enough:
+   *          - A paused or partitioned leader can answer it from memory after a new leader has
+   *            started its own countdown. The read is confirmed by a majority, so if both replies
+   *            have the same Raft term, no new leader had been elected.
+   *          - A new leader that has not caught up can wrongly reply "no such lease".
+   *          To extend by a different duration, the key moves to a new etcd lease; see KeyTtl.
+   * EXPIRE   Reads the key, grants an etcd lease, then moves the key to it in a transaction if the
+   *          key is unchanged. A move keeps the create revision, and therefore the token.
+   * RELEASE  Deletes the key in a transaction if its value is ours, then revokes the etcd lease.
+   *          The revocation makes any put that is still in transit fail.
    *
-   * Validity is counted from before the request. etcd counts from when it executed it, and starts anew
-   * with each new leader, so it never frees a lease earlier.
+   * Validity counts from before the request was sent. etcd counts from when it executes the request
+   * and restarts the countdown with each new leader, so it never frees a lock too early.
    */
   private static final Duration LEASE_TIME_MIN = Duration.ofSeconds(1);
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
@@ -124,10 +123,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return commandTimeout.multipliedBy(STEPS_MAX);
   }
 
-  /**
-   * How long a lease is valid: what was asked for, or what etcd granted if that is less, without
-   * one per cent and 2 ms for clocks that run at different rates.
-   */
+  /** Returns the shorter of the requested and granted times, less 1% and 2 ms for clock drift. */
   static long validMillis(long leaseMillis, long ttlSeconds) {
     long millis = Math.min(leaseMillis, TimeUnit.SECONDS.toMillis(ttlSeconds));
     return millis - (millis + 99) / 100 - 2;
@@ -175,7 +171,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
           boolean nothing =
               own.stop() == Acquisition.State.GRANTING
                   || !Failures.of("ACQUIRE", request.name(), error).mayHaveHappened();
-          // Else the engine releases it, which takes what is known of it here.
+          // If the key may exist, the engine sends a release, which needs the acquisition.
           if (nothing) {
             giveUp(request.owner(), own, own.etcdLease());
           }
@@ -183,11 +179,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     return reply;
   }
 
-  /**
-   * An etcd lease.
-   *
-   * @param wanted false if the acquisition was given up meanwhile
-   */
+  /** A new etcd lease. It is not {@code wanted} if the acquisition was abandoned meanwhile. */
   private record GrantedLease(long id, long ttlSeconds, boolean wanted) {}
 
   private CompletableFuture<LeaseReply> put(
@@ -219,7 +211,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                     own.held(found.getCreateRevision(), validMillis));
               }
               if (found != null && owns(request.owner(), found)) {
-                // A replay: the time of the first request's etcd lease runs already.
+                // The request was repeated, so extend the etcd lease of the first request.
                 revokeSometime(lease.id());
                 long token = found.getCreateRevision();
                 return extend(request.name(), request.owner(), token, request.leaseMillis())
@@ -255,7 +247,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
         surplus -> revokeSometime(surplus.getID()));
   }
 
-  /** A lease that is never released must not stay in memory. Later calls fall back on its key. */
+  /** Drops an unreleased lease from memory when it expires. Later calls read its key instead. */
   private void forgetAfter(String owner, Acquisition own, long leaseMillis) {
     try {
       own.expireBy(
@@ -279,7 +271,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
     revokeSometime(etcdLease);
   }
 
-  /** Ends an etcd lease that holds no key of ours any more; its own time ends it otherwise. */
+  /** Revokes an etcd lease that is no longer needed. If that fails, the lease just expires. */
   private void revokeSometime(long etcdLease) {
     if (etcdLease != 0 && !closed.get()) {
       var unused = revoke(Long.toHexString(etcdLease), etcdLease);
@@ -371,11 +363,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                         }));
   }
 
-  /**
-   * The answer to a keep-alive.
-   *
-   * @param ttlSeconds 0 if the server knows no such etcd lease
-   */
+  /** The reply to a keep-alive. The TTL is 0 if the server does not know the etcd lease. */
   private record Kept(long ttlSeconds, long term) {
     static final Kept UNKNOWN_LEASE = new Kept(0, 0);
 
@@ -432,7 +420,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  /** Releases what this store has no memory of: the key says which etcd lease it hangs on. */
+  /** Releases a lease that is not in memory, by reading its etcd lease from the key. */
   private CompletionStage<Boolean> releaseFound(String name, String owner) {
     return read("RELEASE", name)
         .thenCompose(
@@ -450,7 +438,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
             });
   }
 
-  /** Deletes the key if its value, which holds the owner, is still this. */
+  /** Deletes the key if it still has the given value, which includes the owner. */
   private CompletableFuture<Boolean> delete(String name, ByteSequence value) {
     ByteSequence key = LeaseRecord.key(name);
     AtomicInteger copies = new AtomicInteger();
@@ -467,7 +455,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                   .Then(Op.delete(key, DeleteOption.DEFAULT))
                   .commit();
             })
-        // Another copy may have deleted it first. A real loss is reported by the holder's watch.
+        // A resent copy may have deleted the key first. The holder's watch reports a real loss.
         .thenApply(answer -> answer.isSucceeded() || copies.get() > 1);
   }
 
@@ -596,7 +584,7 @@ final class EtcdLeaseStore implements LeaseStore, LossWatch, LeaseExpiry {
                               LeaseInspection.Verdict.HELD,
                               owner,
                               found.getCreateRevision(),
-                              // Below zero once it has run out but is not yet gone.
+                              // The TTL is negative between expiry and deletion.
                               Duration.ofSeconds(Math.max(0, left.getTTL())),
                               LeaseRecord.holderIn(found.getValue())));
             });

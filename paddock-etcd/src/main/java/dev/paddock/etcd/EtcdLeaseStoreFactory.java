@@ -29,9 +29,9 @@ import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Connects, checks that a majority answers, and puts a store on the client. */
+/** Connects to etcd, checks that a majority responds, and creates the store. */
 final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
-  /** A server takes no more than one ping in five seconds, by default. */
+  /** The keep-alive interval. By default, etcd allows at most one ping every five seconds. */
   private static final Duration PING = Duration.ofSeconds(6);
 
   private final @Nullable Client applicationClient;
@@ -111,7 +111,7 @@ final class EtcdLeaseStoreFactory implements LeaseStoreFactory {
             .retryMaxDelay(50)
             .keepaliveTime(PING)
             .keepaliveTimeout(options.commandTimeout())
-            // A server ends connections that ping it with nothing under way.
+            // etcd closes connections that ping it while no call is in progress.
             .keepaliveWithoutCalls(false);
     String user = target.user();
     String password = target.password();

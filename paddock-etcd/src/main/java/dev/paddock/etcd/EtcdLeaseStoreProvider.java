@@ -14,7 +14,7 @@ import dev.paddock.spi.LeaseStoreProvider;
  * @since 0.1.0
  */
 public final class EtcdLeaseStoreProvider implements LeaseStoreProvider {
-  /** For {@link java.util.ServiceLoader}. */
+  /** Called by {@link java.util.ServiceLoader}. */
   public EtcdLeaseStoreProvider() {}
 
   @Override

@@ -33,8 +33,13 @@ import java.util.function.UnaryOperator;
  * rounds up to whole seconds, keeps a lease for at least 2 seconds by default, and restarts the
  * countdown after a leader change.
  *
- * <p>If etcd is slow or has no quorum, operations fail within three command timeouts, and a holder
- * is notified before its lease ends.
+ * <p>Paddock talks to one member at a time, and moves to the next if that member is down, has no
+ * leader, or takes more than a fifth of the command timeout. With your own client, it resends the
+ * command through that client's load balancer. While commands fail, it reconnects up to twice a
+ * second, on your own client too.
+ *
+ * <p>If etcd is slow, is electing a leader or has no quorum, operations fail within three command
+ * timeouts, and a holder is notified before its lease ends.
  *
  * <p>The factories connect in {@link dev.paddock.LeaseLock.Builder#build()} and can be used for
  * several locks. They are thread-safe, and their {@code toString} shows no credentials.
@@ -76,7 +81,6 @@ public final class EtcdLeases {
    * Returns a factory that uses your own client, which Paddock never closes. Processes that share
    * locks must use the same namespace.
    *
-   * @param client the application's client
    * @return a factory for {@link dev.paddock.LeaseLock.Builder#store(LeaseStoreFactory)}
    */
   public static LeaseStoreFactory using(Client client) {

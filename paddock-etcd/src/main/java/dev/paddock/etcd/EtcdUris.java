@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads URIs without ever repeating them: an unencoded {@code @} or {@code /} in a password moves
- * its rest into the hosts, so no part of a URI that did not parse is fit to be shown.
+ * Parses etcd URIs. Errors never quote the URI, because an unencoded {@code @} or {@code /} in a
+ * password can make part of the password look like a host.
  */
 final class EtcdUris {
   private static final String ADVICE =
@@ -26,23 +26,17 @@ final class EtcdUris {
           + " special characters of user and password";
   private static final int PORT = 2379;
 
-  /** Host names (with underscores, which container networks like), IPv4, and IPv6 in brackets. */
+  /** Matches a host name, IPv4 address or bracketed IPv6 address, with an optional port. */
   private static final Pattern ENDPOINT =
       Pattern.compile("([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}))?");
 
   private EtcdUris() {}
 
-  /**
-   * What a URI says.
-   *
-   * @param endpoints at least one, as jetcd wants them
-   * @param user null without credentials
-   * @param password null without credentials
-   */
+  /** A parsed URI, with at least one endpoint. Without credentials, user and password are null. */
   record Parsed(
       boolean tls, List<URI> endpoints, @Nullable String user, @Nullable String password) {
 
-    /** The endpoints alone: for messages. */
+    /** Returns the endpoints without the credentials, for use in messages. */
     @Override
     public String toString() {
       List<String> shown = new ArrayList<>();
@@ -101,10 +95,10 @@ final class EtcdUris {
 
   private static String decoded(String text) {
     try {
-      // A plus sign is itself here.
+      // URLDecoder would turn a plus sign into a space.
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      // Its message would hold a part of the password.
+      // The cause is dropped, because its message contains part of the password.
       throw malformed("user or password is not percent-encoded");
     }
   }

@@ -14,9 +14,9 @@ import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what went wrong into a {@link StoreException} that says whether it may have happened. */
+/** Converts errors to {@link StoreException}s, which say whether the command may have run. */
 final class Failures {
-  /** With which a server refuses a request before it does anything. */
+  /** The status codes that mean that the server rejected a request without executing it. */
   private static final Set<String> REFUSED =
       Set.of(
           "INVALID_ARGUMENT",
@@ -30,13 +30,13 @@ final class Failures {
   private Failures() {}
 
   private static String code(Throwable error) {
-    // jetcd passes some errors of gRPC on as they are.
+    // jetcd does not wrap every gRPC error.
     return error instanceof EtcdException known
         ? known.getErrorCode().name()
         : Status.fromThrowable(error).getCode().name();
   }
 
-  /** Whether the server says that there is no such etcd lease. */
+  /** Returns whether the server replied that the etcd lease does not exist. */
   static boolean isNotFound(Throwable error) {
     return code(Completions.unwrapAll(error)).equals(ErrorCode.NOT_FOUND.name());
   }
@@ -59,7 +59,7 @@ final class Failures {
     return null;
   }
 
-  /** Whether another member, or a later attempt, may succeed. */
+  /** Returns whether another member, or a later attempt, may succeed. */
   static boolean isUnavailable(Throwable error) {
     // jetcd reports any failed login as UNAUTHENTICATED, with the real reason as its cause.
     for (Throwable each = error; each != null; each = each.getCause()) {

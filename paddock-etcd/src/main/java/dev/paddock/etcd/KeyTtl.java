@@ -67,9 +67,7 @@ final class KeyTtl {
     }
   }
 
-  /**
-   * Returns the etcd lease whose keep-alive makes a recorded extension, or 0 if it needs a move.
-   */
+  /** Returns the etcd lease to keep alive for this duration, or 0 if the key must move instead. */
   long leaseToKeepAlive(long leaseMillis) {
     lock.lock();
     try {

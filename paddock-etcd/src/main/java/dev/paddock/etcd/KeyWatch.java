@@ -18,27 +18,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Told when a key goes, until it is closed. A broken watch is recreated, on the member that the
- * store prefers by then.
+ * Watches a key for deletion. A broken watch is recreated, on the member that the store prefers by
+ * then.
  *
  * <p>jetcd calls listeners under its own lock, so everything is handed to the executor.
  */
 final class KeyWatch {
   private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What happens to a watch. Runs on the executor, must not block or throw. */
+  /** Receives a watch's events on the executor. Its methods must not block or throw. */
   interface Listener {
-    /**
-     * The watch stands.
-     *
-     * @param again true if it stood before: what happened in between may have been missed
-     */
+    /** Called when the watch is active. If it was recreated, events may have been missed. */
     void onReady(boolean again);
 
-    /** The key was deleted, or its etcd lease ran out. */
+    /** Called when the key is deleted or its etcd lease expires. */
     void onGone();
 
-    /** The stream is broken, or was refused. */
+    /** Called when the watch stream fails or is rejected. */
     void onBroken();
   }
 
@@ -59,11 +55,7 @@ final class KeyWatch {
     this.listener = listener;
   }
 
-  /**
-   * Starts to watch.
-   *
-   * @param revision from which on; 0 for from now on
-   */
+  /** Starts watching from the given revision, or from now if it is 0. */
   void start(long revision) {
     Incarnation incarnation = new Incarnation();
     Watch.Watcher made;
@@ -97,7 +89,7 @@ final class KeyWatch {
     made.close();
   }
 
-  /** Ends the watch; nothing is told afterwards but what is under way. Idempotent. */
+  /** Closes the watch. A notification in progress may still be delivered. Idempotent. */
   void close() {
     Watch.Watcher open;
     lock.lock();
@@ -137,7 +129,7 @@ final class KeyWatch {
                 }
               });
     } catch (RejectedExecutionException e) {
-      // Shut down: nobody is left to be told.
+      // The lock has been closed, so nobody needs the notification.
       return;
     }
   }
@@ -162,7 +154,7 @@ final class KeyWatch {
     }
   }
 
-  /** One watch of jetcd's. */
+  /** Listens to one jetcd watch, and starts a replacement when that watch ends. */
   private final class Incarnation implements Watch.Listener {
     private final AtomicBoolean over = new AtomicBoolean();
 

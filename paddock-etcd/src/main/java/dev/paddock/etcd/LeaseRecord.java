@@ -9,10 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.etcd.jetcd.ByteSequence;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The value of a lease's key: the owner, and the seconds of its etcd lease for people who look at
- * it. Text, so that {@code etcdctl get} shows it.
- */
+/** The value of a lock's key. It is text, so that operators can read it with etcdctl. */
 record LeaseRecord(String owner, long ttlSeconds, String holder) {
   private static final ByteSequence PREFIX = ByteSequence.from("paddock/lease/", UTF_8);
 
@@ -25,7 +22,7 @@ record LeaseRecord(String owner, long ttlSeconds, String holder) {
         owner + " " + ttlSeconds + (holder.isEmpty() ? "" : " " + holder), UTF_8);
   }
 
-  /** Returns the owner that a value names; of a foreign value, all of it. */
+  /** Returns the owner, which is the text before the first space, or else the whole value. */
   static String ownerIn(ByteSequence value) {
     String text = value.toString(UTF_8);
     int end = text.indexOf(' ');

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The clients of a store: one per member, or the application's own. Sticks to one that answers. */
+/** A store's clients: one per etcd member, or the application's. Prefers a member that responds. */
 final class Members {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

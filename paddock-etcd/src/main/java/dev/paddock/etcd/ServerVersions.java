@@ -34,7 +34,7 @@ final class ServerVersions {
     this.timeout = timeout;
   }
 
-  /** Whether a version lacks the fix for https://github.com/etcd-io/etcd/issues/15247. */
+  /** Returns whether a version lacks the fix for https://github.com/etcd-io/etcd/issues/15247. */
   static boolean revokesRenewedLeases(String version) {
     Matcher parts = VERSION.matcher(version);
     if (!parts.lookingAt() || Integer.parseInt(parts.group(1)) != 3) {
@@ -46,8 +46,8 @@ final class ServerVersions {
   }
 
   /**
-   * Asks every member. Completes, never exceptionally, once the preferred member is done, so that
-   * one that is down does not delay the connect.
+   * Checks the version of every member. The future never fails, and waits only for the preferred
+   * member, so that an unreachable member does not delay connecting.
    */
   CompletableFuture<Boolean> check() {
     int preferred = members.preferred();

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows when Spring's writers would wait for their deliveries in vain: from the moment that one has
- * failed slowly while none succeeded, until Redis answers again.
+ * Detects a Redis outage, during which Spring's writers do not wait for their deliveries. An outage
+ * begins when a delivery fails slowly while no other succeeds, and ends when Redis responds again.
  */
 final class DeliveryOutage {
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -24,7 +24,7 @@ final class DeliveryOutage {
   private final AtomicLong successes = new AtomicLong();
   private final AtomicBoolean probing = new AtomicBoolean();
 
-  /** Asks the server that has failed. Null unless there is an outage. */
+  /** Pings the server that has failed. Null unless there is an outage. */
   private volatile @Nullable Supplier<CompletionStage<?>> ping;
 
   DeliveryOutage(Environment env) {
@@ -35,7 +35,7 @@ final class DeliveryOutage {
     return ping != null;
   }
 
-  /** Follows a writer's delivery, which yields its number of confirmed rows. */
+  /** Starts or ends an outage according to how many rows a writer's delivery confirms. */
   CompletableFuture<Integer> observe(
       CompletableFuture<Integer> delivery, Supplier<CompletionStage<?>> pingItsServer) {
     long before = successes.get();
@@ -51,7 +51,10 @@ final class DeliveryOutage {
         });
   }
 
-  /** Notices the end before the next writer comes, whose delivery could overtake its own put. */
+  /**
+   * Checks whether the outage is over, so that the next writer waits for its delivery again.
+   * Otherwise that delivery could evict a value that the writer puts afterwards.
+   */
   void probe() {
     Supplier<CompletionStage<?>> due = ping;
     if (due != null && probing.compareAndSet(false, true)) {

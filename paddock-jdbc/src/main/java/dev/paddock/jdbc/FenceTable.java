@@ -80,10 +80,11 @@ public final class FenceTable {
   }
 
   /**
-   * Returns the statement that makes an existing MySQL 8 or MariaDB table compare resource names
-   * exactly. With the server's default collation, names that differ by case, accents or trailing
-   * spaces share one fence. The statement keeps all rows and can be repeated. A name that shared
-   * another's row has no fence afterwards until its next {@link #pass} or {@link #raiseFloor}.
+   * Returns the statement that makes an existing table on MySQL 8.0.17, MariaDB 10.2 or later
+   * compare resource names exactly. With the server's default collation, names that differ by case,
+   * accents or trailing spaces share one fence, and Paddock logs a warning when that rejects a
+   * write. The statement keeps all rows and can be repeated. A name that shared another's row has
+   * no fence afterwards until its next {@link #pass} or {@link #raiseFloor}.
    *
    * @return SQL for MySQL and MariaDB; other databases need no migration
    */

@@ -38,18 +38,19 @@ import org.jspecify.annotations.Nullable;
  * <p>The table needs two nullable columns: {@code fence BIGINT} and {@code fence_owner CHAR(32)}. A
  * write is accepted if its token is higher than the row's, or equal and from the same lease. One
  * statement compares and writes, and a missing row is inserted. The fence does not stop other SQL
- * from changing the row, and deleting a row deletes its token. To protect several rows or tables,
- * use {@link FenceTable}.
+ * from changing the row, and deleting a row deletes its token, so an earlier holder can insert it
+ * again. To protect several rows or tables, or rows that you delete, use {@link FenceTable}.
  *
  * <p>Supports PostgreSQL, MySQL, MariaDB and H2. Writes join the connection's transaction at any
  * isolation level, and a serialization failure is an ordinary {@link SQLException}. In a
  * transaction on MySQL or MariaDB, the statement is an {@code INSERT ... ON DUPLICATE KEY UPDATE},
- * which avoids gap locks but fires insert triggers for existing rows too.
+ * which avoids gap locks but fires insert triggers and may consume auto-increment values for
+ * existing rows too. A rejected write fires update triggers with unchanged values.
  *
  * <p>Instances are immutable and thread-safe. Statements run on the calling thread.
  */
 public final class FencedRow {
-  /** Names are pasted into SQL, so they are names and nothing else. */
+  /** Allows only plain identifiers, because names are concatenated into SQL. */
   private static final Pattern NAME =
       Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*(?:\\.[A-Za-z_][A-Za-z0-9_$]*)*");
 
@@ -171,7 +172,8 @@ public final class FencedRow {
    * <p>A missing row is inserted with its key, its fence and the defaults of the other columns, so
    * your read must accept that row. To hide it from other connections, claim and write in one
    * transaction, and roll back if you write nothing. If the table cannot have such a row, use
-   * {@link FenceTable}.
+   * {@link FenceTable}. Without a strict {@code sql_mode}, MySQL and MariaDB fill {@code NOT NULL}
+   * columns that have no default with zero or an empty string.
    *
    * @param connection the claim joins its transaction, if it has one
    * @param lease supplies the token; it is not checked for expiry
@@ -184,6 +186,9 @@ public final class FencedRow {
    *     constraint
    */
   public FenceOutcome claim(Connection connection, Lease lease, List<?> key) throws SQLException {
+    // A missing row is inserted, because a stale holder's insert must meet the token. Older
+    // versions would ignore a second table, and a gap lock needs InnoDB and ends at the commit.
+    // NOT NULL columns get no invented values, because those would be read as data.
     try {
       return fenceOnly.write(connection, lease, key, List.of());
     } catch (SQLException e) {
@@ -272,9 +277,8 @@ public final class FencedRow {
       if (update(connection, token, uniqueId, key, columns)) {
         return new FenceOutcome.Accepted(token);
       }
-      // A transaction's snapshot may be older than what the update has met, and tokens only grow:
-      // what
-      // refuses there refuses now. What does not is looked at again, as it is now.
+      // The first read may see an old snapshot. Tokens only grow, so a rejection based on it still
+      // holds. Later attempts use a locking read, which sees the current row.
       Fence fence = fence(connection, key, attempt > 0);
       if (fence != null) {
         if (fence.refuses(token, uniqueId)) {
@@ -288,7 +292,7 @@ public final class FencedRow {
         continue;
       }
       if (violation != null) {
-        // Not by the row, then, but by another constraint.
+        // The row is still missing, so the insert violated some other constraint.
         throw violation;
       }
       violation = insert(connection, mysql, token, uniqueId, key, columns);
@@ -305,7 +309,7 @@ public final class FencedRow {
             + " on other columns");
   }
 
-  /** Returns null if the table does not allow the upsert; nothing was written then. */
+  /** Writes the row on MySQL. Returns null, having written nothing, if an upsert is impossible. */
   private @Nullable FenceOutcome upsert(
       Connection connection,
       long token,
@@ -379,14 +383,14 @@ public final class FencedRow {
     }
   }
 
-  /** What a row carries; no token yet is 0. */
+  /** The fence columns of a row. The token is 0 if the row has never been fenced. */
   private record Fence(long token, @Nullable String uniqueId) {
     boolean refuses(long other, String otherId) {
       return other < token || (other == token && !otherId.equals(uniqueId));
     }
   }
 
-  /** Inserts the row; returns why that violates a constraint, if it does. */
+  /** Inserts the row. Returns the constraint violation, or null on success. */
   private @Nullable SQLException insert(
       Connection connection,
       boolean mysql,
@@ -443,7 +447,7 @@ public final class FencedRow {
     }
   }
 
-  /** The fence of the row; null if there is no such row. */
+  /** Reads the row's fence, or returns null if the row does not exist. */
   private @Nullable Fence fence(Connection connection, List<?> key, boolean now)
       throws SQLException {
     try (PreparedStatement select =

@@ -42,7 +42,7 @@ final class HandlerCalls {
     this.env = env;
   }
 
-  /** The future fails if the handler throws, or has not returned a minute from now. */
+  /** Queues a call. The future fails if the handler throws or has not returned within a minute. */
   CompletableFuture<Boolean> submit(String cache, byte[] payload) {
     Call call = new Call(new Arguments(cache, ByteBuffer.wrap(payload)), new CompletableFuture<>());
     Environment.Timer limit =
@@ -128,7 +128,7 @@ final class HandlerCalls {
   }
 
   private void run(Call call) {
-    // A handler that hangs gives up its place when its call times out.
+    // A hung handler stops counting against the limit when its call times out.
     var unused =
         call.done.whenComplete(
             (result, error) -> {

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What MySQL and MariaDB need beyond portable SQL. */
+/** SQL and error codes that are specific to MySQL and MariaDB. */
 final class MySqlDialect {
   /** Compares names exactly. Each server executes its own comment; other databases skip both. */
   static final String EXACT_COLLATION =
@@ -19,8 +19,8 @@ final class MySqlDialect {
           + " /*M!100202 CHARACTER SET utf8mb4 COLLATE utf8mb4_nopad_bin */";
 
   /**
-   * No INSERT privilege, no default for a column or view column, view not insertable, trigger,
-   * CHECK.
+   * The error codes for a missing INSERT privilege, a column without a default, a view that is not
+   * insertable, a trigger's error and a violated CHECK constraint.
    */
   private static final Set<Integer> CANNOT_INSERT =
       Set.of(1142, 1143, 1364, 1423, 1471, 1644, 3819);
@@ -32,21 +32,25 @@ final class MySqlDialect {
     return "MySQL".equalsIgnoreCase(product) || "MariaDB".equalsIgnoreCase(product);
   }
 
-  /** Whether only the statement failed, in a way that a plain update of the row might not. */
+  /** Returns whether an insert failed, but the transaction can still try a plain update. */
   static boolean cannotInsert(SQLException error) {
     return CANNOT_INSERT.contains(error.getErrorCode())
         || String.valueOf(error.getSQLState()).startsWith("23");
   }
 
-  /** Whether an insert left out a column, of a table or behind a view, that has no default. */
+  /** Returns whether an insert into a table or view omitted a column that has no default. */
   static boolean lacksDefault(SQLException error) {
     return error.getErrorCode() == 1364 || error.getErrorCode() == 1423;
   }
 
   /**
-   * A parameter for an insert's last column that fails the statement if the key was not stored as
-   * given. Without a strict {@code sql_mode}, the server cuts a key to fit and only warns. Here a
-   * column's name yields what was stored, and an unsigned overflow is an error in every mode.
+   * Returns an expression for an insert's last column that fails the statement if the key was
+   * truncated. Without a strict {@code sql_mode}, the server only warns, and an upsert would
+   * overwrite another key's row. SQL has no function that raises an error, so the expression
+   * compares the stored key with the given key, and causes an unsigned overflow if they differ.
+   *
+   * <p>Checking afterwards would need a savepoint for every write. Column metadata costs a round
+   * trip and covers only lengths. Strict mode would change how the other columns are stored.
    */
   static String parameterIfKeyFits(List<String> keys) {
     return keys.stream()
@@ -54,14 +58,14 @@ final class MySqlDialect {
         .collect(Collectors.joining(" AND ", "IF(~0 + (NOT (", ")), ?, NULL)"));
   }
 
-  /** Whether this is the overflow of {@link #parameterIfKeyFits}, which the message quotes. */
+  /** Returns whether the error is the overflow caused by {@link #parameterIfKeyFits}. */
   static boolean keyDoesNotFit(SQLException error) {
     return error.getErrorCode() == 1690 && String.valueOf(error.getMessage()).contains("~");
   }
 
   /**
-   * The clause that turns an insert into a fenced upsert. It compares the key because any unique
-   * index can trigger it. Assignments see earlier ones, so the token comes last.
+   * Returns the clause that turns an insert into a fenced upsert. It compares the key because any
+   * unique index can trigger it. Assignments see earlier ones, so the token comes last.
    */
   static String onDuplicateKey(List<String> keys, List<String> values, String fence, String owner) {
     String accepted =

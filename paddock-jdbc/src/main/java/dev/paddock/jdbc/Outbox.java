@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each invalidation is a row in your transaction and is delivered right after the commit. A
  * background <em>relay</em> delivers the rows that any process left behind, and repeats recent rows
- * after Redis restarts or fails over. Create the table first, in a migration or with {@link
- * #createTable(DataSource)}.
+ * after Redis restarts or fails over. If Paddock cannot identify the server, as on a Cluster that
+ * forbids scripts, it repeats every row after 5 seconds, after 35 seconds and at the end of its
+ * retention. Create the table first, in a migration or with {@link #createTable(DataSource)}.
  *
  * <p>An outbox is thread-safe. Build one per process, and close it before the Paddock and the
  * connection pool.
@@ -61,7 +62,6 @@ public final class Outbox implements AutoCloseable {
    *     must use the same Redis database; other applications can share the table under other names
    * @param dataSource the relay's connections, to the primary database
    * @param paddock the Paddock whose caches are invalidated
-   * @return a builder
    */
   public static Builder newBuilder(String name, DataSource dataSource, Paddock paddock) {
     if (requireNonNull(name, "name").isEmpty()
@@ -99,7 +99,6 @@ public final class Outbox implements AutoCloseable {
    * Joins the transaction of a connection.
    *
    * @param connection to the outbox's database, with auto-commit off; the caller closes it
-   * @return records invalidations in that transaction
    */
   public OutboxTransaction on(Connection connection) {
     return new OutboxTransaction(
@@ -188,7 +187,6 @@ public final class Outbox implements AutoCloseable {
     /**
      * Checks the table and starts the relay. Redis need not be reachable.
      *
-     * @return the outbox
      * @throws IllegalStateException if the table is missing, or the database is unreachable or
      *     unsupported
      */

@@ -33,10 +33,10 @@ final class OutboxDelivery {
 
   private static final long MILLIS_PER_ROW = 3;
 
-  /** Relays take a due time that is ten seconds later for a step of the clock. */
+  /** Stays below ten seconds, because relays take a longer delay for a clock adjustment. */
   private static final long MAX_EXTRA_MILLIS = 9_000;
 
-  /** The state that a delivered row is to get. */
+  /** A delivered row's ID, and the state that the relay must record for it. */
   @SuppressWarnings("ArrayRecordComponent") // Receipts are never compared.
   record Receipt(byte[] id, long state) {}
 
@@ -63,7 +63,7 @@ final class OutboxDelivery {
     return taken;
   }
 
-  /** Returns a committed row as its writer delivers it, which may spare the writer's own puts. */
+  /** Prepares a row for delivery by its own writer, which may keep the values that it has put. */
   OutboxRow ofWriter(OutboxRow row) {
     byte[] instead = null;
     if (handler instanceof DeliveryRoute route) {
@@ -123,7 +123,7 @@ final class OutboxDelivery {
             () -> decode(rows.get(0)).thenCompose(message -> generation(message, via, true)));
   }
 
-  /** The present generation of a row's server; null if it cannot be read. Never fails. */
+  /** Reads the current generation of a row's server. The result is null if that fails. */
   CompletableFuture<@Nullable Generation> currentGeneration(OutboxRow row) {
     return decode(row)
         .thenCompose(message -> generation(message, handlerOf(DeliveryRoute.RELAY), true))
@@ -147,7 +147,7 @@ final class OutboxDelivery {
         : handler;
   }
 
-  /** Unless the present generation is asked for, an earlier one will do. */
+  /** Reads the server's generation. Unless {@code fresh} is set, a recent reading may be reused. */
   private CompletionStage<Generation> generation(
       OutboxMessage message, Outbox.@Nullable CustomHandler via, boolean present) {
     DeliveryRoute route = via instanceof DeliveryRoute own ? own : null;
@@ -161,7 +161,9 @@ final class OutboxDelivery {
     return route == null ? read : route.generation(read);
   }
 
-  /** Reads the generation first: a later one could belong to a server that missed the write. */
+  /**
+   * Reads the generation, then sends. A later reading could name a server that missed the write.
+   */
   private CompletionStage<Generation> send(
       OutboxMessage message,
       byte @Nullable [] instead,
@@ -196,7 +198,7 @@ final class OutboxDelivery {
     return invalidator.send(invalidation);
   }
 
-  /** How much longer a relay leaves rows to this thread, because only a writer spares its puts. */
+  /** Returns the extra time before a relay takes over, since a relay evicts the writer's puts. */
   long extraMillisFor(int rows) {
     if (!(handler instanceof DeliveryRoute route)) {
       return 0;
@@ -206,7 +208,7 @@ final class OutboxDelivery {
         : Math.min(MAX_EXTRA_MILLIS, rows * MILLIS_PER_ROW);
   }
 
-  /** Whether the writers are Paddock's own, which run no application code on a store's thread. */
+  /** Returns whether only Paddock's own code awaits deliveries, so no thread switch is needed. */
   boolean isRouted() {
     return handler instanceof DeliveryRoute;
   }
@@ -235,7 +237,7 @@ final class OutboxDelivery {
     return OutboxRow.UNVERIFIED;
   }
 
-  /** Leaves out the key or tag, which may be personal data. */
+  /** Describes a failure without the key or tag, which may be personal data. */
   private static String describe(OutboxRow row, Throwable error) {
     String text = OutboxLog.describe(error);
     return "cache "

@@ -43,7 +43,7 @@ enum OutboxDialect {
     };
   }
 
-  /** MySQL scans a small table instead, which locks its gaps and waits for uncommitted rows. */
+  /** Forces the primary key. MySQL would scan a small table, locking gaps and awaiting writers. */
   String byPrimaryKey(String table) {
     return this == MYSQL ? table + " FORCE INDEX (PRIMARY)" : table;
   }
@@ -52,7 +52,7 @@ enum OutboxDialect {
     return (this == MYSQL ? "DELETE " + table + " FROM " : "DELETE FROM ") + byPrimaryKey(table);
   }
 
-  /** Whether single statements at this level see only committed rows and never abort a writer. */
+  /** Returns whether statements at this level see only committed rows and never abort a writer. */
   boolean suitsRelay(int isolation) {
     return isolation == Connection.TRANSACTION_READ_COMMITTED
         || (this == MYSQL && isolation != Connection.TRANSACTION_READ_UNCOMMITTED);

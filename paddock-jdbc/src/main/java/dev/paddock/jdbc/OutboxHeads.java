@@ -13,13 +13,16 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the first row of each state, without reading the same dead rows in every poll.
+ * Finds the <em>head</em> of each state, which is the row that is due first.
  *
  * <p>A <em>sweep</em> reads the index from its start, which is normally cheap and runs in every
- * poll. While an old snapshot is open, the database keeps deleted rows, and a sweep reads them all.
- * Slow sweeps therefore run less often. In between, each known state is searched from its last
- * head, or from the recent past. Only a sweep finds a row that commits long after its insert, or
- * the first rows of a state that only other relays have used.
+ * poll. While an old snapshot is open, as during {@code pg_dump}, the database keeps deleted rows,
+ * and a sweep reads them all. Slow sweeps therefore run as rarely as every 30 seconds. Timing them
+ * works on every database and needs no privileges, unlike asking for the oldest snapshot.
+ *
+ * <p>In between, each known state is searched from its last head, or from 10 seconds ago. Only a
+ * sweep finds a row that commits later than that after its insert, or the first rows of a state
+ * that only other relays have used.
  */
 final class OutboxHeads {
   private static final long LOOK_BACK_MILLIS = 10_000;
@@ -34,7 +37,7 @@ final class OutboxHeads {
   /** For each known state, the due time at which its search starts. */
   private final Map<Long, Long> starts = new ConcurrentSkipListMap<>();
 
-  // Polls never overlap, and each happens before the next.
+  // These fields need no lock, because each poll happens-before the next.
   private long sweptNanos;
   private long costNanos;
   private long pauseNanos;
@@ -45,7 +48,7 @@ final class OutboxHeads {
     this.sweptNanos = env.nanoTime();
   }
 
-  /** Returns the heads by ascending state. The round trip is that of a trivial statement. */
+  /** Returns the heads, ordered by state. {@code roundTripNanos} is the time of a trivial query. */
   List<OutboxRow> read(long nowMillis, long roundTripNanos) throws SQLException {
     long recent = nowMillis - LOOK_BACK_MILLIS;
     List<OutboxRow> heads =
@@ -65,7 +68,7 @@ final class OutboxHeads {
     starts.putIfAbsent(state, nowMillis - LOOK_BACK_MILLIS);
   }
 
-  /** A time before which no known row of the backlog is due. */
+  /** Returns a lower bound for the due times of the known backlog. */
   long backlogStart() {
     return Math.min(
         starts.getOrDefault(OutboxRow.NEW, Long.MIN_VALUE),
@@ -77,7 +80,7 @@ final class OutboxHeads {
     List<OutboxRow> heads = store.heads();
     sweptNanos = env.nanoTime();
     long cost = sweptNanos - began - (heads.size() + 1) * roundTripNanos;
-    // One slow sweep may be a pause of this process.
+    // Require two slow sweeps in a row, because one may be caused by a pause of this process.
     long confirmed = Math.min(cost, costNanos);
     costNanos = cost;
     pauseNanos = confirmed < SLOW_NANOS ? 0 : Math.min(MAX_PAUSE_NANOS, confirmed * PAUSE_PER_COST);

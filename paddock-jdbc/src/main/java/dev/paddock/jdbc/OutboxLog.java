@@ -24,7 +24,7 @@ final class OutboxLog {
     this.env = env;
   }
 
-  /** The message must be a constant, because it identifies the kind of warning. */
+  /** Logs a warning. The message must be a constant, because it identifies the kind of warning. */
   void warn(String message, String detail) {
     long now = env.nanoTime();
     Long last = loggedAt.putIfAbsent(message, now);

@@ -34,7 +34,7 @@ final class OutboxRelay {
   private static final long FIRST_REPEAT_MILLIS = 5_000;
   private static final long SECOND_REPEAT_MILLIS = 30_000;
 
-  /** A due time this much further ahead than any process would set means the clock stepped back. */
+  /** A due time that is this much later than expected means that the clock was set back. */
   private static final long CLOCK_STEP_MILLIS = 10_000;
 
   /** Counting scans the backlog, so a large one is counted less often. */
@@ -91,14 +91,14 @@ final class OutboxRelay {
     return newRow(message.invalidation().cache(), message.encode(), 0);
   }
 
-  /** The id starts with the time only to keep the index compact. */
+  /** Creates a row. Its ID starts with the time only to keep the index compact. */
   private OutboxRow newRow(String cache, byte[] payload, long extraMillis) {
     long now = nowMillis();
     byte[] id = ByteBuffer.allocate(16).putLong(now).putLong(env.randomLong()).array();
     return new OutboxRow(id, cache, payload, OutboxRow.NEW, now + writerMillis + extraMillis);
   }
 
-  /** Returns rows that are not yet inserted, as if they were created now. */
+  /** Copies rows that have not been inserted yet, with IDs and due times that count from now. */
   List<OutboxRow> renewed(List<OutboxRow> rows) {
     long extraMillis = delivery.extraMillisFor(rows.size());
     return rows.stream().map(row -> newRow(row.cache(), row.payload(), extraMillis)).toList();
@@ -178,7 +178,7 @@ final class OutboxRelay {
     if (head.state() == OutboxRow.FINISHED) {
       return completedFuture(purge(head, now));
     }
-    // All rows in this state went to the same server, so one of them can ask for all.
+    // All rows in this state went to the same server, so checking the first row is enough.
     return then(
         delivery.currentGeneration(head),
         generation -> {
@@ -248,7 +248,7 @@ final class OutboxRelay {
     return state == OutboxRow.FINISHED ? 0 : retentionMillis;
   }
 
-  /** Returns how long the statement took. */
+  /** Synchronizes with the database's clock, and returns the query's duration in nanoseconds. */
   private long readClock() throws SQLException {
     long began = env.nanoTime();
     clockOffsetMillis = store.nowMillis() - TimeUnit.NANOSECONDS.toMillis(env.nanoTime());

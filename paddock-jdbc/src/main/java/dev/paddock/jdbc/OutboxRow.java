@@ -10,30 +10,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * One row of the outbox table. Its state is a constant below or a {@link #stateOf generation}.
  *
- * @param instead what its writer passes to the custom handler in place of sending it; not stored
+ * @param instead a payload for the custom handler that replaces this row when its own writer
+ *     delivers it; not stored
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record OutboxRow(
     byte[] id, String cache, byte[] payload, long state, long dueAt, byte @Nullable [] instead) {
-  /** Left to its writer until it is due. */
+  /** The writer delivers the row. A relay takes over once the row is due. */
   static final long NEW = 0;
 
-  /** Claimed by a relay, and due again if that relay fails. */
+  /** A relay is delivering the row. It becomes due again if that relay fails. */
   static final long CLAIMED = 1;
 
-  /**
-   * Delivered to a server of unknown generation. Each scheduled repeat moves it to the next state.
-   */
+  /** The row went to an unidentified server. Each scheduled repeat increments the state. */
   static final long UNVERIFIED = 2;
 
-  /** Has had all its scheduled repeats. */
+  /** The row has had all its scheduled repeats, and can be deleted. */
   static final long FINISHED = 5;
 
   OutboxRow(byte[] id, String cache, byte[] payload, long state, long dueAt) {
     this(id, cache, payload, state, dueAt, null);
   }
 
-  /** The state of a row that was delivered in a known generation; due when its retention ends. */
+  /**
+   * Returns the state of rows delivered in a generation. They are due when their retention ends.
+   */
   static long stateOf(Generation generation) {
     return generation.id() >>> 2 | 1L << 62;
   }

@@ -7,8 +7,8 @@ package dev.paddock.jdbc;
 import java.time.Duration;
 
 /**
- * An outbox as of its relay's last poll. The backlog covers all processes; the counters cover this
- * one since the outbox was built.
+ * A snapshot of an outbox's backlog and counters. The backlog covers all processes, as of the
+ * relay's last count. The counters cover this process since the outbox was built.
  *
  * @param backlog committed rows that are not marked as delivered
  * @param oldestAge the time since the oldest of them was inserted; zero without a backlog

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The committed rows of one outbox, as its relay sees them. Each method is its own transaction. */
 interface OutboxStore {
-  /** The most rows that one call takes or returns. */
+  /** The maximum number of rows that one call accepts or returns. */
   int BATCH = 512;
 
   /** The rows that are new or claimed. The times are 0 if there are none. */
@@ -21,21 +21,21 @@ interface OutboxStore {
   /** Counts only the rows that are due at or after the given time. */
   Backlog backlog(long dueFrom) throws SQLException;
 
-  /** For each state in ascending order, the row that is due first. */
+  /** Returns the row that is due first in each state, ordered by state. */
   List<OutboxRow> heads() throws SQLException;
 
-  /** The first row in a state that is due at or after the given time. */
+  /** Returns the first row in a state that is due at or after the given time. */
   @Nullable OutboxRow head(long state, long dueFrom) throws SQLException;
 
-  /** A batch of rows in a head's state, due between its time and the given one, in that order. */
+  /** Returns a batch of rows in the head's state, due from the head's time until {@code dueBy}. */
   List<OutboxRow> due(OutboxRow head, long dueBy, boolean latestFirst) throws SQLException;
 
-  /** Claims those rows that are still in that state and due by then, and returns their number. */
+  /** Claims the rows that are still in {@code state} and due by {@code dueBy}, and counts them. */
   int claim(List<byte[]> ids, long state, long dueBy, long until) throws SQLException;
 
   /** Sets the state and due time of those rows that exist. */
   void mark(List<byte[]> ids, long state, long dueAt) throws SQLException;
 
-  /** Deletes those rows that are still in that state. */
+  /** Deletes the given rows if they are still in {@code state}. */
   void delete(List<byte[]> ids, long state) throws SQLException;
 }

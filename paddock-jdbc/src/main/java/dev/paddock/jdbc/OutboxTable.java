@@ -201,7 +201,7 @@ final class OutboxTable implements OutboxStore {
     return parameters;
   }
 
-  /** Padding to a power of two keeps the driver's statement cache from filling with variants. */
+  /** Rounds up to a power of two, so that few variants reach the driver's statement cache. */
   private static int paddedSize(List<byte[]> ids) {
     return Integer.highestOneBit(2 * ids.size() - 1);
   }

@@ -31,7 +31,7 @@ import java.util.concurrent.TimeoutException;
  * <p>An instance can be reused after its transaction ends. It is not thread-safe.
  */
 public final class OutboxTransaction {
-  /** Further rows are left to the relay. */
+  /** The maximum number of rows that the writer delivers itself. The relay delivers the rest. */
   private static final int MAX_REMEMBERED = 100_000;
 
   private static final long MAX_WAIT_SECONDS = 30;
@@ -60,8 +60,6 @@ public final class OutboxTransaction {
    * <p>Use this on MySQL and MariaDB if the transaction may roll back to a savepoint. Undoing an
    * insert there leaves a gap lock, which blocks all other writers of the outbox table until the
    * transaction ends.
-   *
-   * @return this transaction
    */
   public OutboxTransaction deferInserts() {
     deferring = true;
@@ -76,7 +74,7 @@ public final class OutboxTransaction {
    */
   public void flush() throws SQLException {
     if (!unwritten.isEmpty()) {
-      // The time that the relay leaves to the writer starts now.
+      // Reset the due times, so that the relay does not take the rows before this writer can.
       write(relay.renewed(unwritten));
       unwritten.clear();
     }
@@ -173,7 +171,7 @@ public final class OutboxTransaction {
   }
 
   /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
-  @SuppressWarnings("deprecation") // Its replacement needs Java 19.
+  @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> committed = new ArrayList<>(rows);
     // A caller that forgot to flush loses only the protection against crashes.

@@ -14,8 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs one statement of the relay as a transaction of its own, on a pooled connection.
  *
- * <p>It never sets the isolation level of a server's session. Behind a pooler such as PgBouncer,
- * the next transaction on that session belongs to the application.
+ * <p>The relay needs READ COMMITTED: a dirty read would deliver a row before its commit, and a
+ * serializable read can abort the application's writers. On MySQL, a single auto-committed
+ * statement is safe at every level except READ UNCOMMITTED.
+ *
+ * <p>This class never sets the isolation level of a server's session. Behind a pooler such as
+ * PgBouncer, the next transaction on that session belongs to the application.
  */
 final class RelayStatement implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 10;
@@ -28,7 +32,7 @@ final class RelayStatement implements AutoCloseable {
   private @Nullable PreparedStatement statement;
   private boolean needsRollback;
 
-  /** The isolation level is the one that the pool's connections have. */
+  /** Wraps a connection. {@code isolation} is the default level of the pool's connections. */
   RelayStatement(Connection connection, OutboxDialect dialect, int isolation) throws SQLException {
     this.connection = connection;
     this.dialect = dialect;
@@ -39,7 +43,7 @@ final class RelayStatement implements AutoCloseable {
 
   /** Returns the executed statement, positioned at its result. */
   Statement execute(String sql, List<Object> parameters) throws SQLException {
-    // Without it, a database that vanished in a failover would stall the relay indefinitely.
+    // Without a timeout, a database that vanished in a failover would stall the relay indefinitely.
     connection.setNetworkTimeout(Runnable::run, 2 * TIMEOUT_SECONDS * 1000);
     if (!autoCommit) {
       connection.setAutoCommit(true);
@@ -91,7 +95,7 @@ final class RelayStatement implements AutoCloseable {
     }
   }
 
-  /** Leaves the connection as it was borrowed. */
+  /** Restores the connection's original settings. */
   @Override
   public void close() throws SQLException {
     if (statement != null) {

@@ -15,15 +15,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One of this store's own leases, from the request to the release. */
+/** The local state of one of this store's leases, from its request to its release. */
 final class Acquisition {
   /*
-   * ASKING -> HELD -> ENDING, or ASKING -> ENDING, which is final: whatever is answered later, the lease
-   * is not held or extended any more.
+   * A lease is requested, then possibly held, then ending. Ending is final: no later reply can hold
+   * or extend the lease again.
    *
-   * The node outlives its holder's lease time, so a timer of this store ends it. The timer runs from
-   * when an answer has come; the holder counts from before the request, so it never sees the lease freed
-   * before its own time is over.
+   * Nodes have no TTL, so a local timer deletes the node. The timer starts when the reply arrives,
+   * while the holder counts from before the request, so the node outlasts the lease's validity.
    */
   private final String name;
   private final String owner;
@@ -53,7 +52,7 @@ final class Acquisition {
     this.onTimeOver = () -> onTimeOver.accept(this);
   }
 
-  /** Set while a timer is about to retry the release. */
+  /** Returns the flag that is set while a retry of the release is scheduled. */
   AtomicBoolean retryScheduled() {
     return retryScheduled;
   }
@@ -79,7 +78,7 @@ final class Acquisition {
     }
   }
 
-  /** The node is there; false if it is not wanted any more. */
+  /** Records that the node was created. Returns false if the lease was abandoned meanwhile. */
   boolean hold(long createdBy, long leaseMillis) {
     lock.lock();
     try {
@@ -96,7 +95,7 @@ final class Acquisition {
     }
   }
 
-  /** The node is still there; false if its time was over. Never shortens. */
+  /** Postpones the expiry, and never brings it forward. Returns false if the lease has ended. */
   boolean extend(long leaseMillis) {
     lock.lock();
     try {
@@ -117,7 +116,7 @@ final class Acquisition {
     try {
       timer = environment.schedule(this::onTimer, endNanos - environment.nanoTime());
     } catch (RejectedExecutionException e) {
-      // Shut down; who closes the store sees to what is held.
+      // The lock is shutting down, and closing the store cleans up held leases.
       timer = null;
     }
   }
@@ -139,7 +138,7 @@ final class Acquisition {
     onTimeOver.run();
   }
 
-  /** From now on it is neither held nor extended. */
+  /** Stops the timer, and prevents the lease from being held or extended again. */
   void end() {
     lock.lock();
     try {
@@ -153,7 +152,7 @@ final class Acquisition {
     }
   }
 
-  /** Returns how long it lasts here; 0 if it is not held or has ended. */
+  /** Returns the time until the lease expires, or 0 if it is not held. */
   long leftNanos() {
     lock.lock();
     try {
@@ -164,9 +163,8 @@ final class Acquisition {
   }
 
   /**
-   * Returns the release that is under way, or takes the one given. Two at once would be dangerous:
-   * the second could read the node before the first has deleted it, and then delete the next
-   * holder's.
+   * Registers a release, or returns an earlier release that has not failed. Releases must not
+   * overlap: both could read the node, and the slower one would then delete the next holder's node.
    */
   CompletableFuture<Boolean> releasing(CompletableFuture<Boolean> mine) {
     lock.lock();
@@ -198,7 +196,6 @@ final class Acquisition {
     }
   }
 
-  /** Tells who watches. */
   void tell(LossWatch.Signal signal) {
     List<Consumer<LossWatch.Signal>> told;
     lock.lock();

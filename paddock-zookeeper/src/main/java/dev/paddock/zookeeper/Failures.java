@@ -8,11 +8,10 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.async.Completions;
 import org.apache.zookeeper.KeeperException;
 
-/** Turns what went wrong into a {@link StoreException} that says whether it may have happened. */
+/** Converts errors to {@link StoreException}s, which say whether the command may have run. */
 final class Failures {
   private Failures() {}
 
-  /** Whether a server answered with this code. */
   static boolean is(Throwable error, KeeperException.Code code) {
     return Completions.unwrap(error) instanceof KeeperException known && known.code() == code;
   }

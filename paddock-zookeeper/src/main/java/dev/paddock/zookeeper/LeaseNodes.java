@@ -13,8 +13,7 @@ import org.apache.zookeeper.proto.CreateRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where leases are and what is in their nodes: the owner and the lease time, as text, for people
- * too.
+ * Defines the paths and contents of lock nodes. The contents are text, so operators can read them.
  */
 final class LeaseNodes {
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
@@ -27,23 +26,23 @@ final class LeaseNodes {
     this.parent = path + "/paddock/leases";
   }
 
-  /** Returns the node above all leases, within the client's namespace. */
+  /** Returns the parent of all lock nodes, relative to the client's namespace. */
   String parent() {
     return parent;
   }
 
-  /** Returns the same as the server knows it. */
+  /** Returns the absolute path of {@link #parent}, including the namespace. */
   String parentPath() throws Exception {
     String child = path("x");
     return child.substring(0, child.lastIndexOf('/'));
   }
 
-  /** Returns the path of a lease as the server knows it, outside of any namespace. */
+  /** Returns the absolute path of a lock's node, including the namespace. */
   String path(String name) throws Exception {
     return request(name, new byte[0]).getPath();
   }
 
-  /** Returns a request with the client's namespace and rights in it. */
+  /** Builds a create request with the client's namespace and ACLs. */
   CreateRequest request(String name, byte[] data) throws Exception {
     CreateRequest request =
         (CreateRequest)
@@ -59,7 +58,7 @@ final class LeaseNodes {
     return request;
   }
 
-  /** All but letters, digits, {@code -} and {@code _} by their UTF-8 bytes, as in a URI. */
+  /** Percent-encodes everything except ASCII letters, digits, {@code -} and {@code _}. */
   static String encoded(String name) {
     StringBuilder text = new StringBuilder();
     for (byte each : name.getBytes(UTF_8)) {
@@ -86,13 +85,13 @@ final class LeaseNodes {
     return parts.length == 3 ? parts[2] : null;
   }
 
-  /** Returns the owner that a node names; of a foreign node, all of its text. */
+  /** Returns the owner, which is the text before the first space, or else the whole text. */
   static String ownerIn(String text) {
     int end = text.indexOf(' ');
     return end < 0 ? text : text.substring(0, end);
   }
 
-  /** Returns the lease time that a node names, or 0. */
+  /** Returns the lease time that is stored in a node, or 0 if there is none. */
   static long leaseMillisIn(String text) {
     try {
       return Math.max(0, Long.parseLong(text.substring(text.indexOf(' ') + 1).split(" ", 2)[0]));

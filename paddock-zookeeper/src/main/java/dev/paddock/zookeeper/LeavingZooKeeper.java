@@ -15,8 +15,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
 
-/** A client that can go away without ending its session, which would free what it holds at once. */
-@SuppressWarnings("try") // ZooKeeper.close() is as it is
+/** A client that can disconnect without closing its session, which would release its locks. */
+@SuppressWarnings("try") // ZooKeeper.close() declares InterruptedException.
 final class LeavingZooKeeper extends ZooKeeper {
   private static final int TRIES = 50;
   private static final int PAUSE_MILLIS = 100;
@@ -27,24 +27,22 @@ final class LeavingZooKeeper extends ZooKeeper {
     super(servers, sessionTimeout, watcher, readOnly, config);
   }
 
-  /** Makes one that asks where to connect. */
   LeavingZooKeeper(String servers, int sessionTimeout, Watcher watcher, HostProvider hosts)
       throws IOException {
     super(servers, sessionTimeout, watcher, false, hosts);
   }
 
   /**
-   * Ends connection and threads, and waits for them, but not for ever; the session times out by
-   * itself.
+   * Disconnects, and waits a limited time for the threads to end. The session is left to expire.
    */
   void leave() {
-    // Curator would take the end for a lost session, and begin another.
+    // Replace Curator's watcher, which would see a lost session and start a new one.
     register(event -> {});
     boolean interrupted = false;
     boolean gone = false;
     for (int i = 0; i < TRIES && !gone; i++) {
-      // Not once, by disconnect(): a sending thread that has just got the server's answer writes
-      // "connected" over "closed" and goes on, and disconnect() would wait for it without end.
+      // Repeated, because a send thread that has just connected can overwrite the closed state and
+      // keep running. disconnect() would wait for that thread forever.
       getTestable().injectSessionExpiration();
       try {
         gone = awaitEnd(PAUSE_MILLIS);
@@ -57,18 +55,18 @@ final class LeavingZooKeeper extends ZooKeeper {
     }
   }
 
-  /** Returns whether its threads have ended, after at most twice that time. */
+  /** Waits up to the given time for each of the two threads, and returns whether both ended. */
   boolean awaitEnd(int millis) throws InterruptedException {
     return testableWaitForShutdown(millis);
   }
 
-  /** Makes them for Curator, which may want one more while it is being closed. */
+  /** Creates clients for Curator, which may request another client even while it is closing. */
   static final class Factory implements ZookeeperFactory {
     private final ReentrantLock lock = new ReentrantLock();
     private final Set<LeavingZooKeeper> made = new HashSet<>();
     private boolean ended;
 
-    /** False if the application replaced this factory with its own. */
+    /** Returns false if the application replaced this factory with its own. */
     boolean isInUse() {
       lock.lock();
       try {
@@ -78,7 +76,7 @@ final class LeavingZooKeeper extends ZooKeeper {
       }
     }
 
-    /** Lets those go that are not closed, and makes no more. */
+    /** Detaches all open clients, and rejects further requests for a client. */
     void end() {
       List<LeavingZooKeeper> left;
       lock.lock();
@@ -110,7 +108,7 @@ final class LeavingZooKeeper extends ZooKeeper {
         boolean readOnly,
         ZKClientConfig config)
         throws Exception {
-      // It starts threads, but waits for nothing.
+      // Holding the lock is safe, because the constructor starts threads but does not wait.
       lock.lock();
       try {
         if (ended) {

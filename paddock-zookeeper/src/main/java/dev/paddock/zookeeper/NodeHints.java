@@ -14,9 +14,9 @@ import org.apache.zookeeper.Watcher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Told when a node goes, until it is closed. A watch fires once and is then set again; what happens
- * in between shows in the answer to that. The client itself sets it again when a connection comes
- * back, but not in a new session.
+ * Notifies a waiter when a lock's node is deleted. A ZooKeeper watch fires only once, so this class
+ * sets it again, and the reply reveals a deletion in between. The client restores watches after a
+ * reconnect, but not in a new session.
  */
 final class NodeHints implements HintSubscription {
   private final Sessions sessions;
@@ -36,8 +36,8 @@ final class NodeHints implements HintSubscription {
     this.onClose = onClose;
   }
 
-  /** Sets the watch if the session of now has none of it. */
-  @SuppressWarnings("ReferenceEquality") // one object for each session
+  /** Sets the watch, unless it is already set in the current session. */
+  @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
   void start() {
     Session session = sessions.now();
     lock.lock();
@@ -63,7 +63,7 @@ final class NodeHints implements HintSubscription {
           } else {
             lock.lock();
             try {
-              // Set again when the connection comes back.
+              // Lets start() set the watch again after a reconnect.
               watched = null;
             } finally {
               lock.unlock();

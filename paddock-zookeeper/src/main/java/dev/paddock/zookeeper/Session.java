@@ -23,9 +23,8 @@ import org.apache.zookeeper.proto.CreateRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One session, and requests in it and in no other: a request is never repeated in the next session,
- * and not by anyone but the engine in this one. Stages complete exceptionally with a {@link
- * KeeperException}, or a {@link StoreException} when the time is over.
+ * Sends requests within one ZooKeeper session. It never retries them, in this session or the next.
+ * Futures fail with a {@link KeeperException}, or with a {@link StoreException} after a timeout.
  */
 final class Session {
   private final ZooKeeper handle;
@@ -36,12 +35,7 @@ final class Session {
   private final ReentrantLock lock = new ReentrantLock();
   private final SessionLife life;
 
-  /**
-   * Makes it.
-   *
-   * @param handle connected, with a session
-   * @param heardNanos when, at the latest, the leader is known to have heard of the session
-   */
+  /** Wraps a connected client, from which the leader heard at or after {@code heardNanos}. */
   Session(ZooKeeper handle, Environment environment, Duration commandTimeout, long heardNanos) {
     this.handle = handle;
     this.id = handle.getSessionId();
@@ -51,17 +45,16 @@ final class Session {
     this.life = new SessionLife(timeout.toNanos(), heardNanos);
   }
 
-  /** A node as it was read. */
   record Node(String text, Stat stat) {
     static Node of(byte @Nullable [] data, Stat stat) {
       return new Node(data == null ? "" : new String(data, UTF_8), stat);
     }
   }
 
-  /** A write that was done, and until when the session lives at least because of it. */
+  /** The result of a write, and the time until which the write proves the session to be alive. */
   record Written<T>(T value, long aliveUntilNanos) {}
 
-  @SuppressWarnings("ReferenceEquality") // a handle is its session
+  @SuppressWarnings("ReferenceEquality") // Each session has its own handle.
   boolean isOf(ZooKeeper other) {
     return handle == other;
   }
@@ -70,7 +63,7 @@ final class Session {
     return handle;
   }
 
-  /** The session time-out that was agreed with the server. */
+  /** Returns the session timeout that was negotiated with the server. */
   Duration timeout() {
     return timeout;
   }
@@ -79,12 +72,10 @@ final class Session {
     return stat.getEphemeralOwner() == id;
   }
 
-  /** Takes the answer to a request. */
   private interface Answer<T> {
     void accept(int code, String path, @Nullable T value);
   }
 
-  /** Sends a request. */
   private interface Sending<T> {
     void send(Answer<T> answer);
   }
@@ -150,7 +141,7 @@ final class Session {
     }
   }
 
-  /** Makes an ephemeral node. */
+  /** Creates an ephemeral node. */
   CompletableFuture<Written<Stat>> create(CreateRequest request) {
     long sentNanos = environment.nanoTime();
     return this.<Stat>send(
@@ -180,10 +171,7 @@ final class Session {
                 null));
   }
 
-  /**
-   * Reads a node, with a write before it: what is read is as new as the request, and the session is
-   * known to have been alive.
-   */
+  /** Reads a node after a no-op write, which proves the data current and the session alive. */
   CompletableFuture<Written<Node>> confirm(String operation, String path) {
     long sentNanos = environment.nanoTime();
     CompletableFuture<List<?>> checked =
@@ -192,11 +180,11 @@ final class Session {
             path,
             answer ->
                 handle.multi(
-                    // A transaction that changes nothing; its majority counts.
+                    // This changes nothing, but a majority must still confirm it.
                     List.of(Op.check(path, -1)),
                     (code, asked, context, results) -> answer.accept(code, path, results),
                     null));
-    // Requests of a session are executed in order, so that needs no second round trip.
+    // A session's requests run in order, so the read need not wait for the write's reply.
     CompletableFuture<Node> read = read(operation, path);
     return checked.thenCombine(read, (results, node) -> written(node, sentNanos));
   }
@@ -210,7 +198,7 @@ final class Session {
                 path, version, (code, asked, context) -> answer.accept(code, asked, true), null));
   }
 
-  /** Looks at a node and sets a watch on it, also where there is none. */
+  /** Sets a watch on a node, even if the node does not exist. */
   CompletableFuture<Stat> watch(String path, Watcher watcher) {
     return send(
         "WATCH",
@@ -223,7 +211,7 @@ final class Session {
                 null));
   }
 
-  /** Takes a watch back; without an answer it goes with the node or the session. */
+  /** Removes a watch. If the request is lost, the watch ends with the node or the session. */
   void unwatch(String path, Watcher watcher) {
     handle.removeWatches(
         path, watcher, Watcher.WatcherType.Data, true, (code, asked, context) -> {}, null);

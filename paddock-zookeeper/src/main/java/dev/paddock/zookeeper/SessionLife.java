@@ -6,22 +6,22 @@ package dev.paddock.zookeeper;
 
 import java.util.ArrayDeque;
 
-/** How long one session is known to live, by what it has been answered. Not thread-safe. */
+/** Computes the earliest time at which a session can expire, from its replies. Not thread-safe. */
 final class SessionLife {
   /*
-   * The leader ends a session when it has not heard of it for the session time-out, T. What a client
-   * says to a follower, the leader hears with the follower's next report, half a tick later; and a
-   * follower that lost its leader goes on to answer reads for several ticks. So that a read was answered
-   * proves nothing about when the leader will end the session.
+   * The leader expires a session after hearing nothing from it for the session timeout, T. It
+   * learns of a request to a follower from that follower's next report, up to half a tick later. A
+   * follower that has lost its leader still answers reads for several ticks, so a successful read
+   * proves nothing about the session's expiry.
    *
-   * A write does: it goes through the leader, on the same channel as the follower's reports, and is
-   * refused for a session that is ending. When one sent at b is answered, the leader has heard of
-   * everything that was said before b - T/4 (T is at least two ticks, and a client that changed servers
-   * meanwhile was made known to the leader by that). If the last such thing was said at a, the session
-   * lives until a + T at least.
+   * A successful write does. It reaches the leader on the same channel as the reports, and is
+   * rejected if the session is expiring. If a write that was sent at time b succeeds, the leader
+   * knows of all requests before b - T/4, because T is at least two ticks, and changing servers
+   * also contacts the leader. If the last of those was sent at time a, the session lasts until at
+   * least a + T.
    *
-   * A process that was stopped for most of T said nothing for so long: then there is no recent a, and
-   * nothing is promised until it has spoken again for T/4.
+   * A process that was paused for most of T has no recent a, so it gets no guarantee until it has
+   * been sending requests for another T/4.
    */
   private static final int SAID_MAX = 64;
 
@@ -29,21 +29,16 @@ final class SessionLife {
   private final ArrayDeque<Long> said = new ArrayDeque<>();
   private long heardNanos;
 
-  /**
-   * Makes it.
-   *
-   * @param timeoutNanos T
-   * @param heardNanos when, at the latest, the leader is known to have heard of the session
-   */
+  /** Tracks a session from which the leader heard at or after {@code heardNanos}. */
   SessionLife(long timeoutNanos, long heardNanos) {
     this.timeoutNanos = timeoutNanos;
     this.heardNanos = heardNanos;
   }
 
-  /** Something that was sent then has been answered. */
+  /** Records a reply to a request that was sent at the given time. */
   void onAnswer(long sentNanos) {
     Long last = said.peekLast();
-    // Sparse, so that a few cover all of T.
+    // Spaces the samples out, so that a few of them cover the whole timeout.
     if (last == null || sentNanos - last >= timeoutNanos / (SAID_MAX / 2)) {
       said.addLast(sentNanos);
       if (said.size() > SAID_MAX) {
@@ -52,11 +47,7 @@ final class SessionLife {
     }
   }
 
-  /**
-   * A write that was sent then has been done.
-   *
-   * @return until when the session lives at least
-   */
+  /** Records a successful write, and returns the earliest time at which the session can expire. */
   long onWrite(long sentNanos) {
     while (!said.isEmpty() && sentNanos - said.getFirst() >= timeoutNanos / 4) {
       long heard = said.removeFirst();

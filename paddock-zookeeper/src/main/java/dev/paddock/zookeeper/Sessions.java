@@ -13,7 +13,7 @@ import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
-/** The session of now, kept awake: it says something every eighth of its time-out. */
+/** Tracks the current session, and sends a heartbeat eight times per session timeout. */
 final class Sessions {
   private static final long LOOK_NANOS = 1_000_000_000L;
   private static final int BEATS = 8;
@@ -27,14 +27,10 @@ final class Sessions {
   private boolean closed;
   private Environment.@Nullable Timer beat;
 
-  /** When the session of now, if there is one, had surely not begun. */
+  /** A time before the current session began, or null if no such time is known. */
   private @Nullable Long withoutNanos;
 
-  /**
-   * Makes it.
-   *
-   * @param fresh whether the client was started just now, and not before {@code startNanos}
-   */
+  /** Tracks a client. It is {@code fresh} if it was started after {@code startNanos}. */
   Sessions(
       CuratorFramework client,
       Environment environment,
@@ -49,12 +45,12 @@ final class Sessions {
     this.withoutNanos = fresh ? startNanos : null;
   }
 
-  /** Begins to keep the session awake. */
+  /** Starts the heartbeat. */
   void start() {
     beat();
   }
 
-  /** Returns the session; null if there is no connection. Never blocks. */
+  /** Returns the current session, or null if there is no connection. Never blocks. */
   @Nullable Session now() {
     ZooKeeper handle = connected();
     lock.lock();
@@ -71,14 +67,17 @@ final class Sessions {
     }
   }
 
-  /** A session begins at the leader. One that was there before us has pinged it, as clients do. */
+  /**
+   * Returns a lower bound for the leader's last contact with a session. Creating a session contacts
+   * the leader. For a session that predates this store, the bound relies on the client's pings.
+   */
   private long heardNanos(ZooKeeper handle) {
     long timeoutNanos = Duration.ofMillis(handle.getSessionTimeout()).toNanos();
     return withoutNanos == null ? environment.nanoTime() - timeoutNanos / 12 * 7 : withoutNanos;
   }
 
   private @Nullable ZooKeeper connected() {
-    // Asked while there is no connection, Curator might close a handle, which blocks.
+    // Without a connection, getZooKeeper() might close a handle, which blocks.
     if (client.getState() != CuratorFrameworkState.STARTED
         || !client.getZookeeperClient().isConnected()) {
       return null;
@@ -90,12 +89,12 @@ final class Sessions {
           ? handle
           : null;
     } catch (Exception e) {
-      // The connection was lost in between.
+      // The connection was lost after the check above.
       return null;
     }
   }
 
-  /** The session was lost; the next one begins later than now. */
+  /** Records that the session was lost, so the next session must begin after this moment. */
   void onLost() {
     lock.lock();
     try {

@@ -35,21 +35,19 @@ import org.apache.zookeeper.data.Stat;
 import org.apache.zookeeper.proto.CreateRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Leases as ephemeral nodes of one session. */
+/** Stores each lock as an ephemeral node. */
 final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
   /*
-   * ACQUIRE  create an ephemeral node. The id of the transaction (czxid) is the token.
-   * EXTEND   confirm: a transaction that changes nothing, so that a majority has seen the session alive,
-   *          and a read that shows the node to be still the same: czxid, session, owner. A mere read
-   *          could be answered by a server that has lost the others. How long the session then lives is
-   *          reckoned in SessionLife.
-   * RELEASE  confirm, compare, delete. ZooKeeper can't compare in the same step. It is safe all the same:
-   *          a node of our session can go by our own delete, of which there is one at a time, or by
-   *          the end of the session, and then the delete fails with it. (Somebody who deletes nodes by
-   *          hand is outside of that.)
+   * ACQUIRE  Creates an ephemeral node. Its transaction ID (czxid) is the fencing token.
+   * EXTEND   Sends a no-op transaction, so that a majority confirms the session, then checks the
+   *          node's czxid, session and owner. A read alone could be answered by a partitioned
+   *          server. SessionLife computes how long the session then lasts.
+   * RELEASE  Confirms the session, checks the owner, then deletes the node. This is not atomic, but
+   *          it is safe unless someone deletes nodes by hand. Our node disappears only through our
+   *          own deletes, which never overlap, or with the session, and then the delete fails too.
    *
-   * Each request goes to one session and is never repeated in the next. A lease belongs to the session
-   * that made it: under any other it is lost, even while its node is still to be seen.
+   * A request is never repeated in a later session. A lease belongs to the session that created it,
+   * and counts as lost in any other session, even while its node still exists.
    */
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(100);
   private static final int STEPS_MAX = 3;
@@ -84,11 +82,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     this.leaseTimeMax = leaseTimeMax;
   }
 
-  /**
-   * Puts a store on a client that is connected.
-   *
-   * @param startNanos before the client was started, if it is ours
-   */
+  /** Creates a store on a connected client. Our own client was started after {@code startNanos}. */
   static ZooKeeperLeaseStore open(
       CuratorFramework client,
       LeavingZooKeeper.@Nullable Factory own,
@@ -131,7 +125,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return LEASE_TIME_MIN;
   }
 
-  /** Half of the session time-out: the session surely lives so long after a write in it. */
+  /** Returns half the session timeout, which a write in a healthy session can guarantee. */
   @Override
   public Duration leaseTimeMax() {
     return leaseTimeMax;
@@ -142,10 +136,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return commandTimeout.multipliedBy(STEPS_MAX);
   }
 
-  /**
-   * How long a lease is valid: what was asked for, or what the session surely lives if that is
-   * less, without one per cent and 2 ms for clocks that run at different rates.
-   */
+  /** Returns the lease time, capped at the session's known life, less 1% and 2 ms for drift. */
   static long validMillis(long leaseMillis, long sentNanos, long aliveUntilNanos) {
     long millis = Math.min(leaseMillis, TimeUnit.NANOSECONDS.toMillis(aliveUntilNanos - sentNanos));
     return millis - (millis + 99) / 100 - 2;
@@ -155,7 +146,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return CompletableFuture.failedFuture(error);
   }
 
-  /** Completes as a stage does, or with a {@link StoreException}. */
+  /** Converts any failure of the stage to a {@link StoreException}. */
   private static <T> CompletableFuture<T> told(
       String operation, String name, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
@@ -244,7 +235,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
             if (!known.mayHaveHappened()) {
               acquisitions.remove(request.owner(), own);
             }
-            // Else the engine releases it: the node may be there, or still come.
+            // If the node may have been created, the engine sends a release.
             result.completeExceptionally(known);
           }
         });
@@ -271,7 +262,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return new LeaseReply(LeaseReply.Status.GRANTED, token, valid);
   }
 
-  /** Somebody has removed the node above all leases. */
+  /** Recreates the parent of all lock nodes, after someone has deleted it. */
   private CompletableFuture<Boolean> parents() {
     CompletableFuture<Boolean> made = new CompletableFuture<>();
     try {
@@ -326,7 +317,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                 }));
   }
 
-  @SuppressWarnings("ReferenceEquality") // one object for each session
+  @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
   private static boolean isSame(Session one, Session other) {
     return one == other;
   }
@@ -335,7 +326,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return session.owns(node.stat()) && LeaseNodes.ownerIn(node.text()).equals(owner);
   }
 
-  /** Completes with null if there is no node, or no session any more. */
+  /** Reads a lock's current node. The result is null if the node or the session is gone. */
   private CompletionStage<Session.@Nullable Written<Session.Node>> confirm(
       String operation, Session session, String name) {
     String path;
@@ -398,7 +389,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
         acquisitions.remove(own.owner(), own);
         mine.complete(false);
       } else if (sessions.now() == null) {
-        // The client would keep it for later; the engine knows better when to ask again.
+        // Fail now, because the client would queue the request. The engine times the retries.
         mine.completeExceptionally(Failures.notConnected("RELEASE", own.name()));
       } else {
         CompletionStage<Boolean> freeing = free(own.session(), own.name(), own.owner());
@@ -416,7 +407,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return one.copy();
   }
 
-  @SuppressWarnings("ReferenceEquality") // whether it was taken
+  @SuppressWarnings("ReferenceEquality") // Tests which future was registered.
   private static boolean isMine(CompletableFuture<?> one, CompletableFuture<?> mine) {
     return one == mine;
   }
@@ -456,14 +447,14 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     return result;
   }
 
-  /** Frees a lease whose time is over, until that has an answer or its session is gone. */
+  /** Releases a lease, and retries until ZooKeeper replies or the session ends. */
   private void onTimeOver(Acquisition own) {
     if (!closed.get()) {
       release(own);
     }
   }
 
-  /** Nodes have no TTL, so retries go on after the engine has given up, while the session lives. */
+  /** Schedules another release. Nodes have no TTL, so this goes on after the engine gives up. */
   private void retryRelease(Acquisition own) {
     if (closed.get() || !own.retryScheduled().compareAndSet(false, true)) {
       return;
@@ -508,7 +499,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     Acquisition own = acquisitions.get(owner);
     if (own == null) {
       if (!closed.get()) {
-        // Lost between the grant and this call.
+        // The lease was lost between the grant and this call.
         onSignal.accept(Signal.LOST);
       }
       return () -> {};
@@ -574,7 +565,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
     }
   }
 
-  /** What another session than that of now has acquired is lost; without one, all is. */
+  /** Reports the leases of earlier sessions as lost, or all leases if there is no session. */
   private void loseOtherSessions() {
     Session now = sessions.now();
     for (Acquisition own : acquisitions.values()) {
@@ -606,7 +597,7 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
                             LeaseInspection.Verdict.HELD,
                             LeaseNodes.ownerIn(found.value().text()),
                             found.value().stat().getCzxid(),
-                            // Its holder knows when it was extended last; this is the most.
+                            // An upper bound: only the holder knows the last extension.
                             LeaseNodes.leaseMillisIn(found.value().text()),
                             LeaseNodes.holderIn(found.value().text()))));
   }
@@ -650,8 +641,8 @@ final class ZooKeeperLeaseStore implements LeaseStore, LossWatch {
           .execute(client::close);
     } else if (own != null) {
       if (holding) {
-        // Without ending the session, connected or not: the work of those who hold leases may still
-        // run, and the end of the session would let others begin.
+        // Leave the session open. Holders may still be working, and closing it would let others
+        // acquire their locks.
         own.end();
       }
       client.close();

@@ -27,7 +27,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
 
-/** Connects, makes the node above all leases, and puts a store on the client. */
+/** Connects to ZooKeeper, creates the parent of the lock nodes, and creates the store. */
 final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
   private static final Duration SESSION = Duration.ofSeconds(30);
   private static final int TRIES = 3;
@@ -116,7 +116,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
         client.create().creatingParentsIfNeeded().forPath(parent, new byte[0]);
       }
     } catch (KeeperException.NodeExistsException e) {
-      // As it should be.
+      // Another process created the node first.
       return;
     }
   }
@@ -131,7 +131,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
                 (int)
                     Math.min(SESSION.toMillis(), Math.max(1, options.connectTimeout().toMillis())))
             .retryPolicy(new RetryNTimes(TRIES, PAUSE_MILLIS))
-            // The servers are those of the URI, whatever addresses they know of themselves.
+            // Use the addresses in the URI, not those that the servers advertise.
             .ensembleTracker(false)
             .zookeeperFactory(factory);
     String credentials = target.credentials();
@@ -143,7 +143,7 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     return customizing.apply(builder).build();
   }
 
-  /** All rights for who made a node, none for others. */
+  /** Gives a node's creator all permissions, and other users none. */
   private static final class OurselvesOnly implements ACLProvider {
     @Override
     public List<ACL> getDefaultAcl() {

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads URIs without ever repeating them: an unencoded {@code @} or {@code /} in a password moves
- * its rest into the hosts, so no part of a URI that did not parse is fit to be shown.
+ * Parses ZooKeeper URIs. Errors never quote the URI, because an unencoded {@code @} or {@code /} in
+ * a password can make part of the password look like a host.
  */
 final class ZooKeeperUris {
   private static final String SCHEME = "zookeeper://";
@@ -25,7 +25,7 @@ final class ZooKeeperUris {
           + " characters of user and password";
   private static final int PORT = 2181;
 
-  /** Host names (with underscores, which container networks like), IPv4, and IPv6 in brackets. */
+  /** Matches a host and an optional port. Container host names can contain underscores. */
   private static final Pattern SERVER =
       Pattern.compile("([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}))?");
 
@@ -34,14 +34,14 @@ final class ZooKeeperUris {
   private ZooKeeperUris() {}
 
   /**
-   * What a URI says.
+   * A parsed URI.
    *
-   * @param servers as ZooKeeper wants them, without a path
-   * @param path empty, or beginning and not ending with a slash
-   * @param credentials {@code user:password}; null if there are none
+   * @param servers the ZooKeeper connect string, without a path
+   * @param path empty, or a path with a leading slash and no trailing slash
+   * @param credentials {@code user:password}, or null
    */
   record Parsed(String servers, String path, @Nullable String credentials) {
-    /** The servers and the path alone: for messages. */
+    /** Returns the servers and the path without the credentials, for use in messages. */
     @Override
     public String toString() {
       return servers + path;
@@ -97,10 +97,10 @@ final class ZooKeeperUris {
 
   private static String decoded(String text) {
     try {
-      // A plus sign is itself here.
+      // URLDecoder would turn a plus sign into a space.
       return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      // Its message would hold a part of the password.
+      // The cause is dropped, because its message contains part of the password.
       throw malformed("user or password is not percent-encoded");
     }
   }

@@ -22,7 +22,7 @@ final class CallerExecutor implements Executor {
     this.env = env;
   }
 
-  /** Once the executor is shut down, the task runs on this thread, so that no future hangs. */
+  /** Runs the task on this thread if the executor has shut down, so that no future hangs. */
   @Override
   public void execute(Runnable completion) {
     try {
@@ -32,7 +32,7 @@ final class CallerExecutor implements Executor {
     }
   }
 
-  /** Returns a caller's own copy of an answer. Cancelling the copy does not affect the answer. */
+  /** Returns a copy that completes on the executor. Cancelling it does not affect the original. */
   <T> CompletableFuture<T> relay(CompletionStage<T> answer) {
     CompletableFuture<T> copy = new CompletableFuture<>();
     answer.whenCompleteAsync(

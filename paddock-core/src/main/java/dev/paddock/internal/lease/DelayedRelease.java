@@ -21,7 +21,7 @@ final class DelayedRelease {
   private static final long RETRY_NANOS_MIN = 20_000_000L;
   private static final long RETRY_NANOS_MAX = 1_000_000_000L;
 
-  /** Further holds are left to the store's expiry, so that long holds cannot fill the heap. */
+  /** The limit on holds kept in memory. Further holds end by expiring in the store. */
   private static final int TRACKED_MAX = 10_000;
 
   private final LeaseEngine engine;
@@ -33,7 +33,7 @@ final class DelayedRelease {
   /** How long the final release is retried. */
   private final long retryNanos;
 
-  /** Until when the store is known to keep the lease. */
+  /** The time until which the store is known to keep the lease. */
   private volatile long coveredNanos;
 
   private volatile boolean answered;
@@ -56,7 +56,7 @@ final class DelayedRelease {
     this.retryNanos = retryNanos;
   }
 
-  /** Takes the next step, and reports whether the lease was still ours; null if unknown. */
+  /** Prolongs or ends the hold, and reports whether the lease was still ours (null if unknown). */
   void step(Consumer<@Nullable Boolean> then) {
     long now = engine.env().nanoTime();
     if (untilNanos - now <= 0 || engine.isClosed()) {
@@ -80,8 +80,9 @@ final class DelayedRelease {
                 onKept(now + millis * 1_000_000L, reply.millis(), expires);
               } else {
                 warnIfEarly(engine.env().nanoTime(), "the store lost it");
-                // A minority of the servers may still have it. After a confirmed hold, those keep
-                // others out for as long as the servers that forgot it cannot vote.
+                // A minority of Redlock servers may still have the lease. If the hold was
+                // confirmed, leave it there: it keeps others out while restarted servers cannot
+                // vote.
                 if (answered) {
                   stepAfter(Long.MAX_VALUE);
                 } else {
@@ -138,7 +139,7 @@ final class DelayedRelease {
     engine.releaseOrPass(new LeaseEngine.Release(name, owner, retryNanos, then));
   }
 
-  /** Leaves the rest of the hold to the store. */
+  /** Warns if closing the lock makes the hold end too early or too late. */
   void onClose() {
     if (!answered && coveredNanos - untilNanos > 0) {
       LeaseEngine.warnUnreleased(name);

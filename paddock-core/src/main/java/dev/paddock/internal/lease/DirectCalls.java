@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
 /**
  * Operations on a lease that skip the executor, so that Paddock's own blocking callers need no
  * thread switch. These futures complete on a store's I/O thread, and must never reach an
- * application. Another implementation of {@link Lease}, such as a mock, gets its public methods.
+ * application. For other {@link Lease} implementations, such as mocks, the public methods are used.
  */
 public final class DirectCalls {
   private DirectCalls() {}

@@ -27,18 +27,16 @@ import org.jspecify.annotations.Nullable;
 /** A lease that was granted to this process. */
 final class HeldLease implements Lease {
   /*
-   * HELD -> LOST -> ENDED, or HELD -> ENDED. Nothing leads back, nothing is renewed outside HELD, and
-   * whatever an answer says that comes later changes nothing.
+   * The state goes from HELD to ENDED, possibly through LOST, and late replies never move it back.
    *
-   * HELD    renewed, if that was asked; extensions move the end of validity, never back.
-   * LOST    the loss was told. With TAKEN the store has said so; with RAN_OUT and HELD_TOO_LONG it is
-   *         told a margin (a tenth of the lease, 100 ms at most) before the end, and until then the
-   *         clock still calls the lease valid, so that work may be brought to an end.
-   * ENDED   given back here.
+   * HELD   The lease can be renewed and extended. Its expiry never moves earlier.
+   * LOST   The loss has been reported. RAN_OUT and HELD_TOO_LONG are reported early, by a tenth of
+   *        the lease time up to 100 ms. The lease stays valid meanwhile, so the work can finish.
+   * ENDED  The holder has released the lease.
    *
-   * The end of validity is counted from before the request that brought it was sent, so the store never
-   * frees the lease earlier than this process believes. Both clocks are asked: the wall clock goes on
-   * while a virtual machine is suspended, the monotonic one when somebody sets the time back.
+   * Validity counts from before the request was sent, so the store never frees the lease earlier
+   * than this process expects. Both clocks are checked: the wall clock keeps running while a
+   * virtual machine is suspended, and the monotonic clock is unaffected if the time is set back.
    */
   private enum State {
     HELD,
@@ -104,7 +102,7 @@ final class HeldLease implements Lease {
     }
   }
 
-  /** Starts renewal and the watch for the end of validity. */
+  /** Starts the renewal and expiry timers, and watches the store for a loss. */
   void start() {
     lock.lock();
     try {
@@ -134,12 +132,12 @@ final class HeldLease implements Lease {
     return holdAtLeastNanos - (now - acquiredNanos);
   }
 
-  /** How long an extension should last: the lease time, or what is left of the minimum hold. */
+  /** Returns the lease time, or the rest of the minimum hold if that is longer. */
   private long wantedMillis() {
     return Math.max(leaseTimeMillis, (holdLeftNanos(env.nanoTime()) + 999_999) / 1_000_000L);
   }
 
-  /** The part of {@link #wantedMillis} that the store grants in one step. */
+  /** Returns {@link #wantedMillis}, clamped to the range that the store can grant. */
   private long leaseMillis() {
     return LeaseTerms.stepMillis(wantedMillis(), engine.store());
   }
@@ -176,7 +174,7 @@ final class HeldLease implements Lease {
     }
   }
 
-  /** How long an extension may make it last that the holder has not called for. */
+  /** Returns the length of an automatic extension, capped at the time that the holder requested. */
   private long asLongAsAsked() {
     lock.lock();
     try {
@@ -187,7 +185,7 @@ final class HeldLease implements Lease {
     }
   }
 
-  /** Whether the validity has ended by one of the clocks; once it has, it stays so. */
+  /** Returns whether the lease has expired on either clock. Once true, it stays true. */
   private boolean isOver() {
     overdue =
         overdue
@@ -196,9 +194,9 @@ final class HeldLease implements Lease {
     return overdue;
   }
 
-  /** Whether the validity reaches the end of renewal, apart from the allowance for clock drift. */
+  /** Returns whether the lease already lasts as long as requested, allowing for clock drift. */
   private boolean isCovered() {
-    // renewFor is an upper bound, which need not be reached as closely as a promised time.
+    // renewFor is only an upper bound, so it gets more slack than a requested lease time.
     long leaseMillis = leaseMillis();
     long slackNanos = promised ? leaseMillis * 10_000L + 5_000_000L : leaseMillis * 100_000L;
     return holdUntilNanos - validUntilNanos < slackNanos;
@@ -212,7 +210,7 @@ final class HeldLease implements Lease {
         return;
       }
       if (!isOver() && isCovered()) {
-        // The lease lasts as long as it may: the watch for its end tells when that is.
+        // No more renewal is allowed. The loss timer will report the expiry.
         renewedForAsLongAsAsked = true;
         return;
       }
@@ -240,7 +238,7 @@ final class HeldLease implements Lease {
         });
   }
 
-  /** Extends by so much; the outcome arrives once, and after its effect. */
+  /** Sends an extension. The callback runs once, after the reply has been applied. */
   private void send(long millis, Consumer<ExtensionOutcome> then) {
     boolean held;
     lock.lock();
@@ -279,7 +277,7 @@ final class HeldLease implements Lease {
       }
       if (!lost && !isOver()) {
         long until = sentNanos + reply.millis() * 1_000_000L;
-        // An overtaken reply must not move the end back.
+        // A reply that arrives out of order must not shorten the lease.
         if (until - validUntilNanos > 0) {
           validUntilNanos = until;
           wallSentMillis = sentWallMillis;
@@ -303,7 +301,7 @@ final class HeldLease implements Lease {
     return ExtensionOutcome.EXTENDED;
   }
 
-  /** Tells the loss, once. Without a reason, the time is the reason. */
+  /** Reports the loss once. A null reason means that the lease has run out of time. */
   void lose(LeaseEvent.@Nullable LossReason reason) {
     LeaseEvent.LossReason why;
     List<Runnable> told;
@@ -449,7 +447,7 @@ final class HeldLease implements Lease {
     return result;
   }
 
-  /** Covers by renewal what the store did not grant in one step. */
+  /** Renews until the given time, if the store did not grant all of it in one request. */
   private void renewUntil(long untilNanos) {
     lock.lock();
     try {
@@ -495,7 +493,7 @@ final class HeldLease implements Lease {
 
   @Override
   public LeaseOutcome release() {
-    // The answer comes by its deadline at the latest; join() keeps an interrupt for later.
+    // The command's deadline bounds this wait, and join() preserves the interrupt status.
     return sendRelease(Duration.ZERO).join();
   }
 
@@ -566,11 +564,11 @@ final class HeldLease implements Lease {
                               ? LeaseOutcome.RELEASED
                               : hasRunOut() ? LeaseOutcome.EXPIRED : LeaseOutcome.LOST,
                   leftNanos);
-      // The longest TTL that the lease may have counts, because etcd restarts it after an outage.
+      // Retry for the lease's longest possible TTL, because etcd restarts the TTL after an outage.
       long retryNanos =
           Math.max(leftNanos, Math.max(delayNanos, holdAtLeastNanos))
               + engine.gateway().patienceMillis() * 1_000_000L;
-      // Even if the validity is over: the store keeps a lease slightly longer, as the hold may.
+      // Apply the hold even after the local expiry, because the store keeps a lease a bit longer.
       if (delayNanos > 0) {
         new DelayedRelease(
                 engine, name, owner, storeToken, now + leftNanos, now + delayNanos, retryNanos)

@@ -20,23 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The engine of a {@link dev.paddock.LeaseLock}, once its store is open. There is none before,
- * since only the store knows how long a lease may be and an answer may take. Thread-safe.
+ * Opens the store and then creates the {@link LeaseEngine}, which needs the store's lease limits
+ * and timeout. Thread-safe.
  */
 public final class LeaseConnection {
   private final Environment env;
   private final Opening<LeaseEngine> opening;
 
-  /**
-   * Opens the store.
-   *
-   * @param factory opens it
-   * @param env closed with this
-   * @param options the time-outs
-   * @param listeners are told what happens
-   * @param identity the holder label and token epoch
-   * @param mayBeLate whether a failure is tried again in the background, and not thrown
-   */
+  /** Opens the store. With {@code startWithoutStore}, a failure is retried in the background. */
   public LeaseConnection(
       LeaseStoreFactory factory,
       Environment env,
@@ -61,12 +52,7 @@ public final class LeaseConnection {
     }
   }
 
-  /**
-   * Returns the engine, or throws why there is none.
-   *
-   * @param name the lease, for the exception
-   * @return the engine
-   */
+  /** Returns the engine, or throws an exception that names the lease if the store is not open. */
   public LeaseEngine engine(String name) {
     LeaseEngine engine = opening.opened();
     if (engine == null) {
@@ -75,14 +61,7 @@ public final class LeaseConnection {
     return engine;
   }
 
-  /**
-   * Begins an operation.
-   *
-   * @param <T> its answer
-   * @param name the lease, for the exception
-   * @param operation what the engine is asked
-   * @return its future, or a failed one if there is no engine
-   */
+  /** Runs an operation on the engine, or returns a failed future if the store is not open. */
   public <T> CompletableFuture<T> ask(
       String name, Function<LeaseEngine, CompletableFuture<T>> operation) {
     LeaseEngine engine = opening.opened();
@@ -98,17 +77,12 @@ public final class LeaseConnection {
     return new StoreException(prefix + why.getMessage(), why.getCause(), false);
   }
 
-  /**
-   * Lists leases.
-   *
-   * @return those that are held now
-   */
   public List<Lease> held() {
     LeaseEngine engine = opening.opened();
     return engine == null ? List.of() : engine.held();
   }
 
-  /** Closes the engine, or gives up opening. */
+  /** Closes the engine and the environment, and stops any attempt to connect. */
   public void close() {
     LeaseEngine engine = opening.end();
     if (engine == null) {

@@ -43,7 +43,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What the leases of one {@link dev.paddock.LeaseLock} share. */
+/** Acquires, tracks and releases the leases of one {@link dev.paddock.LeaseLock}. */
 public final class LeaseEngine {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
@@ -64,21 +64,21 @@ public final class LeaseEngine {
   private final LeaseIdentity identity;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** What an attempt came to, other than a failure. */
+  /** The store's answer to an attempt to acquire a lease. */
   sealed interface Answer {}
 
-  /** The lease is ours; its validity is counted from when the request was sent. */
+  /** A granted lease. Its validity counts from when the request was sent. */
   record Grant(
       String name, String owner, long token, long sentNanos, long sentWallMillis, long validMillis)
       implements Answer {}
 
-  /** Another holds it, for so long unless it extends; 0 if that is unknown. */
+  /** Another owner holds the lease, which expires in {@code leftMillis} (0 if unknown). */
   record Refusal(long leftMillis) implements Answer {}
 
   /** The arguments of a {@link #release} that has not been sent yet. */
   record Release(String name, String owner, long forNanos, Consumer<@Nullable Boolean> then) {}
 
-  /** A release that is repeated until the store answers; "held" unless an acquire failed. */
+  /** A release that is retried in the background. {@code held} is false after a failed acquire. */
   private record CleanUp(
       String name, String owner, long untilNanos, boolean held, long pauseMillis) {
     CleanUp after(long millis) {
@@ -89,24 +89,15 @@ public final class LeaseEngine {
   /** A background release that is waiting for the store's reply. */
   private record SentCleanUp(String name, CompletableFuture<Boolean> mayHaveReleased) {}
 
-  /** What a caller waits for. */
+  /** The future of an acquire. Its value is empty if another owner holds the lease. */
   static final class Result extends CompletableFuture<Optional<Lease>> {
-    /** Copies are plain futures: completing one from outside changes nothing here. */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
       return new CompletableFuture<>();
     }
   }
 
-  /**
-   * Makes an engine.
-   *
-   * @param env clocks, timers, executor, randomness; closed with the engine
-   * @param store the store; closed with the engine
-   * @param options time-outs
-   * @param listeners are told what happens
-   * @param identity the holder label and token epoch
-   */
+  /** Creates an engine, which takes over closing the store and the environment. */
   public LeaseEngine(
       Environment env,
       LeaseStore store,
@@ -169,7 +160,7 @@ public final class LeaseEngine {
     LOGGER.log(System.Logger.Level.ERROR, "a lease queue task failed", error);
   }
 
-  /** Runs the user's code on the executor; what it throws goes to the log. */
+  /** Runs an application callback on the executor, and logs any exception. */
   void execute(Runnable task) {
     try {
       env.executor().execute(() -> runLogged(task));
@@ -228,13 +219,7 @@ public final class LeaseEngine {
     }
   }
 
-  /**
-   * Acquires a lease and waits for the answer.
-   *
-   * @param name the lease
-   * @param options how
-   * @return the lease; empty if another holds it
-   */
+  /** Acquires a lease, or returns empty if it is still taken after the wait time. */
   public Optional<Lease> tryAcquire(String name, LeaseOptions options) {
     Pending pending = begin(name, options);
     try {
@@ -248,7 +233,7 @@ public final class LeaseEngine {
     }
   }
 
-  /** The same failure, thrown here. */
+  /** Recreates an asynchronous failure, so that it has the caller's stack trace. */
   private static RuntimeException fresh(@Nullable Throwable error) {
     if (error instanceof StoreException e) {
       return new StoreException(String.valueOf(e.getMessage()), e, e.mayHaveHappened());
@@ -261,13 +246,6 @@ public final class LeaseEngine {
         : new IllegalStateException("acquiring failed", error);
   }
 
-  /**
-   * Acquires a lease.
-   *
-   * @param name the lease
-   * @param options how
-   * @return the lease; empty if another holds it
-   */
   public CompletableFuture<Optional<Lease>> tryAcquireAsync(String name, LeaseOptions options) {
     CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
     acquireFor(result, name, options, result::complete);
@@ -278,7 +256,7 @@ public final class LeaseEngine {
    * Acquires a lease for an asynchronous caller, who stops the wait by completing its future in any
    * way. A failure to acquire fails that future.
    *
-   * @param taker gets the answer on the executor, and returns false to give a lease back unused
+   * @param taker receives the result on the executor, and returns false to have the lease released
    */
   void acquireFor(
       CompletableFuture<?> caller,
@@ -299,13 +277,12 @@ public final class LeaseEngine {
     var unusedEnd = caller.whenComplete((value, error) -> pending.stopWaiting());
   }
 
-  /** A call to acquire that is under way. */
   private static final class Pending {
     final Result result = new Result();
     private @Nullable LeaseQueue queue;
     private LeaseQueue.@Nullable LeaseWaiter waiter;
 
-    /** Returns false if the answer came first. A grant that comes later is given back. */
+    /** Cancels the wait, or returns false if it is already over. A later grant is released. */
     boolean stopWaiting() {
       boolean stopped = !result.isDone() && result.cancel(false);
       if (stopped && queue != null && waiter != null) {
@@ -314,7 +291,7 @@ public final class LeaseEngine {
       return stopped;
     }
 
-    /** Gives up: what was granted, or still will be, is given back. */
+    /** Cancels the wait, and releases the lease even if it has already been granted. */
     void abandon() {
       if (!stopWaiting() && !result.isCompletedExceptionally()) {
         result.join().ifPresent(DirectCalls::giveBack);
@@ -414,7 +391,7 @@ public final class LeaseEngine {
             : new LeaseEvent.Refused(name, waited));
   }
 
-  /** Keeps a queue that has users in the map until a matching {@link #leave}. */
+  /** Keeps a queue registered until the matching call of {@link #leave}. */
   void retain(LeaseQueue queue) {
     queues.computeIfPresent(
         queue.name(),
@@ -429,10 +406,7 @@ public final class LeaseEngine {
         queue.name(), (n, present) -> present == queue && --present.users == 0 ? null : present);
   }
 
-  /**
-   * Asks the store, and again while the lease is contested. The answer, or a failure, arrives
-   * exactly once.
-   */
+  /** Requests the lease, and retries after a split vote. The callback runs exactly once. */
   void attempt(
       String name,
       LeaseOptions options,
@@ -493,7 +467,7 @@ public final class LeaseEngine {
         });
   }
 
-  /** Completes the release that was part of an acquire; the reply is null after a failure. */
+  /** Completes the release that a handover included. The reply is null if the request failed. */
   private void settle(Release predecessor, @Nullable LeaseReply reply) {
     if (reply == null) {
       long untilNanos = env.nanoTime() + predecessor.forNanos();
@@ -544,7 +518,7 @@ public final class LeaseEngine {
     }
   }
 
-  /** A refusal would tell the caller that somebody else is doing the work. */
+  /** Fails an attempt, because a refusal would imply that someone else is doing the work. */
   private void failAcquire(String name, String why, StoreCallback<Answer> answer) {
     gateway.fail(
         "ACQUIRE",
@@ -563,11 +537,7 @@ public final class LeaseEngine {
     return lease;
   }
 
-  /**
-   * Returns the leases that are held.
-   *
-   * @return those that are valid, by name
-   */
+  /** Returns the valid leases, sorted by name. */
   public List<Lease> held() {
     return held.stream()
         .filter(HeldLease::isValid)
@@ -581,10 +551,10 @@ public final class LeaseEngine {
   }
 
   /**
-   * Gives a lease back. Without an answer it goes on in the background.
+   * Releases a lease, and retries in the background if the store does not reply.
    *
-   * @param forNanos how long the lease may still be there
-   * @param then takes whether it was there; null if that is unknown
+   * @param retryNanos how long the store may still have the lease
+   * @param then receives whether the store had the lease, or null if that is unknown
    */
   void release(String name, String owner, long forNanos, Consumer<@Nullable Boolean> then) {
     if (isClosed()) {
@@ -619,7 +589,7 @@ public final class LeaseEngine {
     }
   }
 
-  /** Releases what an attempt may have left. */
+  /** Releases the lease that a failed attempt may have created. */
   private void cleanUp(String name, String owner, long leaseMillis) {
     long untilNanos = env.nanoTime() + (leaseMillis + gateway.patienceMillis()) * 1_000_000L;
     cleanUp(new CleanUp(name, owner, untilNanos, false, 0));
@@ -681,7 +651,7 @@ public final class LeaseEngine {
         name);
   }
 
-  /** Runs a task later, unless the engine is closed before. */
+  /** Schedules a task, or drops it if the timer has shut down. */
   Environment.Timer schedule(Runnable task, long delayNanos) {
     try {
       return env.schedule(task, delayNanos);
@@ -697,12 +667,6 @@ public final class LeaseEngine {
     }
   }
 
-  /**
-   * Reports what the store knows of a lease.
-   *
-   * @param name the lease
-   * @return the report
-   */
   public CompletableFuture<LeaseInspection> inspect(String name) {
     checkedName(name);
     CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
@@ -726,13 +690,13 @@ public final class LeaseEngine {
     return callers.relay(result);
   }
 
-  /** Ends every wait, tells every holder, closes the store and the environment. Idempotent. */
+  /** Fails all waiters, notifies all holders, and closes the store and environment. Idempotent. */
   public void close() {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
     queues.values().forEach(LeaseQueue::close);
-    // In an order that a run with the same seed takes again.
+    // Sorted, so that a simulation with the same seed is reproducible.
     held.stream()
         .sorted(Comparator.comparingLong(HeldLease::fencingToken))
         .forEach(lease -> lease.lose(LeaseEvent.LossReason.CLOSED));

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a store of leases with a deadline on each operation. The answer arrives exactly once: a
- * reply, or a {@link StoreException}; never both, never another exception, never nothing.
+ * Calls the store with a deadline on each operation. Each callback runs exactly once, with either a
+ * reply or a {@link StoreException}.
  */
 final class LeaseGateway {
   private final LeaseStore store;
@@ -50,11 +50,7 @@ final class LeaseGateway {
     return patienceMillis;
   }
 
-  /**
-   * Sends an operation.
-   *
-   * @param late takes the reply of an operation that had been given up, if it still comes
-   */
+  /** Sends an operation. A reply that arrives after the deadline goes to {@code onLateReply}. */
   <T> void call(
       String operation,
       String name,
@@ -67,14 +63,13 @@ final class LeaseGateway {
       deadlines.start(name, sent);
       stage = send.get();
     } catch (RuntimeException e) {
-      // Also where closing was faster, and there are no timers any more.
+      // Starting the deadline also throws if the lock has just been closed.
       sent.accept(null, e);
       return;
     }
     stage.whenComplete(sent);
   }
 
-  /** An operation under way. */
   private final class Operation<T> extends Deadlines.Deadline
       implements BiConsumer<T, @Nullable Throwable> {
     private final String operation;
@@ -134,7 +129,7 @@ final class LeaseGateway {
     if (!(cause instanceof StoreException known)) {
       return new StoreException(operation + subject + " failed", cause, true);
     }
-    // A connection reports its failures without knowing what they were for.
+    // Errors from the connection do not name the lease, so add its name.
     return String.valueOf(known.getMessage()).contains(subject)
         ? known
         : new StoreException(

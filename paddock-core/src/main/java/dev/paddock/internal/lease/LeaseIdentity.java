@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What a lock adds to each of its leases.
+ * The holder label and token offset that apply to all leases of a {@code LeaseLock}.
  *
  * @param holder the label that operators see
  * @param tokenBase added to the store's fencing tokens
@@ -44,7 +44,7 @@ public record LeaseIdentity(String holder, long tokenBase) {
 
     private static String host() {
       try {
-        // Preferred, because getLocalHost can wait for DNS.
+        // Try this file first, because getLocalHost can block on DNS.
         Path linux = Path.of("/proc/sys/kernel/hostname");
         return Files.isReadable(linux)
             ? Files.readString(linux).strip()

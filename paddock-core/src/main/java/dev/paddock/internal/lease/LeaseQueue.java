@@ -16,27 +16,26 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The callers of this process who wait for one lease. */
+/** Queues the callers in this process that are waiting for the same lock. */
 final class LeaseQueue {
   /*
-   * One attempt at a time, for the caller who came first: whatever the number of callers, a process is
-   * one contender. Between attempts the queue waits for a hint, and underneath for the end of the
-   * holder's lease or the next poll, whichever is earlier. The first hint subscription is followed by an
-   * attempt, since the lease may have become free before the store knew whom to tell.
+   * Only the first waiter sends requests, so each process is a single contender. Between attempts,
+   * the queue waits for a release notification, the holder's expiry or the next poll. It also tries
+   * right after subscribing, because the lock may have been released just before.
    *
-   * A caller who joins during an attempt was not announced by it, so the store would send no
-   * notification. It is announced by one more attempt: right after the grant or, on a store that hands
-   * over, right before the release.
+   * Each request tells the store whether more callers are waiting, so that the store notifies this
+   * process. A caller that joins during a request is announced by an extra attempt: right after the
+   * grant or, on a store that supports handovers, right before the release.
    *
-   * A hint that arrives while an attempt is under way may be newer than a refusal: then the next attempt
-   * follows at once. A grant is newer than any hint, since nobody has released that lease yet.
+   * A notification that arrives during an attempt may be newer than a refusal, so it triggers another
+   * attempt. After a grant it is ignored, because nobody can have released the new lease yet.
    *
-   * On a store that keeps the order of commands, a released lease passes directly to the next local
-   * waiter: twice in a row, or for one time slice if holds are short. Then other processes come first.
-   * After a grant the subscription lingers briefly, so that a busy lock does not resubscribe each time.
+   * If the store keeps commands in order, a released lease is handed to the next local waiter: twice
+   * in a row, or for one time slice if holds are short. Then other processes go first. After a grant
+   * the subscription lingers briefly, so that a busy lock does not resubscribe each time.
    *
-   * All fields change in turns. Nothing of the user's runs in one: results are handed to futures that
-   * either a blocked thread or the executor waits for.
+   * State changes only in serialized tasks. Those never run application code: they complete futures
+   * that wake a blocked thread or continue on the executor.
    */
   private static final long POLL_MILLIS = 1_000;
   private static final long BLIND_POLL_MILLIS = 50;
@@ -63,7 +62,7 @@ final class LeaseQueue {
   private Environment.@Nullable Timer poll;
   private @Nullable StoreException lastError;
 
-  /** How many callers use it; changed under the engine's map only. */
+  /** The reference count. It changes only inside atomic updates of the engine's queue map. */
   int users;
 
   LeaseQueue(LeaseEngine engine, String name) {
@@ -99,7 +98,7 @@ final class LeaseQueue {
         });
   }
 
-  /** Takes out a caller who has gone. */
+  /** Removes a waiter that was cancelled or interrupted. */
   void remove(LeaseWaiter waiter) {
     turns.execute(
         () -> {
@@ -110,7 +109,7 @@ final class LeaseQueue {
         });
   }
 
-  /** Ends all waits. */
+  /** Fails all waiters. */
   void close() {
     turns.execute(
         () -> {
@@ -135,7 +134,7 @@ final class LeaseQueue {
     engine.leave(this);
   }
 
-  /** Leaves nothing behind once nobody waits. */
+  /** Stops polling and unsubscribes if no waiters are left. */
   private void rest() {
     if (!waiters.isEmpty()) {
       return;
@@ -203,7 +202,7 @@ final class LeaseQueue {
         DirectCalls.giveBack(lease);
       }
       leftMillis = grant.validMillis();
-      // A caller that merely overtook the notified process starts no new slice.
+      // Start a new time slice only if this process waited its turn instead of overtaking.
       if (waitedForTurn && !passing) {
         passes = 0;
         sliceStartNanos = engine.env().nanoTime();
@@ -211,11 +210,11 @@ final class LeaseQueue {
         passes++;
       }
       waitedForTurn = false;
-      // A subscription that is still to be made is followed by an attempt anyway.
+      // Without a subscription, no extra attempt is needed, because subscribing triggers one.
       again = !othersAnnounced && subscription != null && localHolder == null;
     } else {
       othersAnnounced = error == null;
-      // A failed handover was followed by releases, of which nobody may be notified.
+      // Retry after a failed handover, because its cleanup may free the lock without notification.
       again |= passing && error != null;
       if (waiter.timeUp && waiters.contains(waiter)) {
         giveUp(waiter);
@@ -251,7 +250,7 @@ final class LeaseQueue {
                     }));
   }
 
-  /** A caller of this process is giving the lease back. */
+  /** Releases a local holder's lease, or hands it to the next waiter. */
   void release(LeaseEngine.Release release) {
     turns.execute(() -> onRelease(release));
   }
@@ -286,7 +285,7 @@ final class LeaseQueue {
     }
   }
 
-  /** Polls at the latest when the holder's lease must have run out. */
+  /** Schedules the next poll, at the latest for when the holder's lease expires. */
   private void schedule(long leftMillis) {
     if (attemptFor != null) {
       return;
@@ -319,7 +318,7 @@ final class LeaseQueue {
 
   private void onTimeUp(LeaseWaiter waiter) {
     if (attemptFor == waiter) {
-      // The attempt decides.
+      // Let the attempt in progress finish, since it may still succeed.
       waiter.timeUp = true;
     } else if (waiters.contains(waiter)) {
       giveUp(waiter);
@@ -336,7 +335,6 @@ final class LeaseQueue {
     }
   }
 
-  /** How a caller's wait ends. */
   static final class LeaseWaiter {
     final LeaseOptions options;
     final LeaseEngine.Result result;

@@ -27,13 +27,13 @@ public final class LeaseTerms {
     return value;
   }
 
-  /** How long a new lease should last. It covers the minimum hold, in case the holder crashes. */
+  /** Returns a new lease's duration, which covers the minimum hold in case the holder crashes. */
   static long wantedMillis(LeaseOptions options) {
     return Math.max(
         Limits.millisRoundedUp(options.leaseTime()), Limits.millisRoundedUp(options.holdAtLeast()));
   }
 
-  /** The closest duration that the store grants in one step. */
+  /** Clamps a duration to the range that the store can grant in one request. */
   static long stepMillis(long wantedMillis, LeaseStore store) {
     return Math.max(
         store.leaseTimeMin().toMillis(), Math.min(wantedMillis, store.leaseTimeMax().toMillis()));

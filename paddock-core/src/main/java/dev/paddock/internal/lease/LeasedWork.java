@@ -21,50 +21,25 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Runs work under leases, and gives them back whatever becomes of it. */
+/** Runs work under a lease, and releases the lease whether the work succeeds or fails. */
 public final class LeasedWork {
   private final Object source;
   private final LeaseEngine engine;
 
-  /**
-   * Makes a runner.
-   *
-   * @param source the lock that was called
-   * @param engine acquires the leases
-   */
+  /** Creates a runner. {@code source} identifies the calling lock to nested calls. */
   public LeasedWork(Object source, LeaseEngine engine) {
     this.source = source;
     this.engine = engine;
   }
 
-  /**
-   * Runs work under a lease, if it can be had.
-   *
-   * @param <T> the type of the result
-   * @param <X> what the work may throw
-   * @param name the lease
-   * @param options how
-   * @param work the work
-   * @return what became of it
-   * @throws X if the work fails
-   */
+  /** Runs the work, or skips it if the lease is still taken after the wait time. */
   public <T, X extends Exception> LeaseRun<T> run(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
     Optional<Lease> acquired = engine.tryAcquire(name, options);
     return acquired.isEmpty() ? LeaseRun.skipped() : runUnder(acquired.get(), options, work);
   }
 
-  /**
-   * Runs work under a lease, or fails if it can't be had in time.
-   *
-   * @param <T> the type of the result
-   * @param <X> what the work may throw
-   * @param name the lease
-   * @param options how
-   * @param work the work
-   * @return what became of it
-   * @throws X if the work fails
-   */
+  /** Runs the work, or throws if the lease is still taken after the wait time. */
   public <T, X extends Exception> LeaseRun<T> runExclusively(
       String name, LeaseOptions options, LeaseWork<T, X> work) throws X {
     long startNanos = engine.env().nanoTime();
@@ -105,16 +80,7 @@ public final class LeasedWork {
     return new LeaseRun<>(true, value, scope.end().join());
   }
 
-  /**
-   * Runs asynchronous work under a lease.
-   *
-   * @param <T> the type of the result
-   * @param name the lease
-   * @param options how
-   * @param work begins the work
-   * @param must whether it is a failure if the lease can't be had
-   * @return what became of it
-   */
+  /** Runs asynchronous work, and holds the lease until the work's stage completes. */
   public <T> CompletableFuture<LeaseRun<T>> runAsync(
       String name,
       LeaseOptions options,
@@ -171,7 +137,7 @@ public final class LeasedWork {
                 }));
   }
 
-  /** Gives a lease back, then continues on the executor. */
+  /** Releases the lease, then runs the callback on the executor. */
   private void after(WorkScope scope, Consumer<LeaseOutcome> then) {
     CompletionStage<LeaseOutcome> ending = scope.end();
     ending.thenAcceptAsync(then, engine.callers());

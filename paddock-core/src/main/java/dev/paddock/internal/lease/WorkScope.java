@@ -15,15 +15,15 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work that a {@code LeaseLock} runs under a lease. Its thread can find it, so that a nested
- * {@code @Leased} call shares the lease instead of being skipped.
+ * Records in a thread-local that work is running under a lease, so that a nested {@code @Leased}
+ * call shares the lease instead of being skipped.
  */
 public final class WorkScope {
   private static final ThreadLocal<@Nullable WorkScope> CURRENT = new ThreadLocal<>();
 
   /** Takes over the release, because a nested call may outlive the work. */
   public interface Sharing {
-    /** The work has ended. The future may complete on a store's I/O thread. */
+    /** Called when the work ends. The future may complete on a store's I/O thread. */
     CompletableFuture<LeaseOutcome> leave();
   }
 
@@ -42,7 +42,7 @@ public final class WorkScope {
   /**
    * Shares the leases of the work that this thread is running.
    *
-   * @param begin is called at most once for each lease; all callers must pass the same kind
+   * @param begin wraps each lease the first time it is shared; all callers must use the same type
    */
   public static <S extends Sharing> List<S> share(
       Class<S> kind, BiFunction<Object, Lease, S> begin) {

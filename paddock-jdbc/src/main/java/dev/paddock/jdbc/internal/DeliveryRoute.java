@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
 /** A custom handler that also decides how all other rows reach Redis. */
 public interface DeliveryRoute extends Outbox.CustomHandler {
 
-  /** The writer of a row that a relay delivers. */
+  /** The writer ID that marks a delivery by a relay. */
   long RELAY = 0;
 
-  /** Reads generations from the server on which this route's handler works. */
+  /** Returns the invalidator for the server that this route delivers to. */
   Invalidator invalidator();
 
-  /** Whether a custom row may concern other shards than that of its sample key. */
+  /** Returns whether a custom row may affect shards other than its sample key's. */
   default boolean spansShards(byte[] custom) {
     return true;
   }
 
-  /** Returns the generation that the invalidator reads, or another reading of it if that fails. */
+  /** Returns the invalidator's reading of the generation, or a fallback if that reading fails. */
   default CompletionStage<Generation> generation(CompletionStage<Generation> byInvalidator) {
     return byInvalidator;
   }
@@ -38,7 +38,7 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   }
 
   /**
-   * Runs before each delivery, which counts only if this succeeds.
+   * Records the change before a row is sent. The row counts as delivered only if this succeeds.
    *
    * @param custom the payload of a custom row
    * @param writer the id of the thread that has committed the row, or {@link #RELAY}
@@ -46,19 +46,19 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
   CompletionStage<?> announce(Invalidation invalidation, byte @Nullable [] custom, long writer);
 
   /**
-   * Returns a payload that the writer of a row passes to {@link #deliver} in place of the row, or
-   * null. Runs on the thread that has committed it.
+   * Returns a payload for {@link #deliver} that replaces the row when its own writer delivers it,
+   * or null to send the row itself. Runs on the committing thread.
    */
   default byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
     return null;
   }
 
-  /** Whether this thread's transaction has put values after a clear, which a relay would remove. */
+  /** Returns whether this thread's transaction put values after a clear. A relay evicts those. */
   default boolean hasRefilled() {
     return false;
   }
 
-  /** As {@link #send}, right after Redis has answered the row's {@link #announce}. */
+  /** Like {@link #send}, but called right after Redis has confirmed {@link #announce}. */
   default CompletionStage<?> sendAnnounced(Invalidation invalidation) {
     return send(invalidation);
   }
@@ -68,11 +68,11 @@ public interface DeliveryRoute extends Outbox.CustomHandler {
     return batch.get();
   }
 
-  /** Whether the application is stopping, so that Redis is expected to be out of reach. */
+  /** Returns whether the application is stopping, so that failures to reach Redis are expected. */
   default boolean isStopped() {
     return false;
   }
 
-  /** Returns the route for a relay's next batch: this one, or always the same other one. */
+  /** Returns the route for a relay's next batch: this route, or its one fallback route. */
   DeliveryRoute forRelay();
 }

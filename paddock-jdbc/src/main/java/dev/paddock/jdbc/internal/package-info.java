@@ -3,7 +3,7 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 
-/** What Paddock's own integrations add to the outbox. Not for applications. */
+/** Outbox extension points for Paddock's own integrations. Not for applications. */
 @NullMarked
 package dev.paddock.jdbc.internal;
 

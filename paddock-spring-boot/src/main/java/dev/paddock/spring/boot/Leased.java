@@ -27,12 +27,17 @@ import org.springframework.aot.hint.annotation.Reflective;
  * crashes. It is acquired before the method runs, renewed while it runs, and released when it ends.
  * For asynchronous methods, it is held until the returned future completes, the subscription to the
  * returned publisher ends, or the Kotlin {@code suspend} function returns. Cancelling such a call
- * while it waits for the lock ends the wait, and the method never starts.
+ * while it waits for the lock ends the wait, and the method never starts. If a plain {@code Future}
+ * is cancelled, its work may still be running, so the lock is left to expire.
  *
  * <p>A nested call on a lock that its caller holds runs under the caller's lease, which is released
  * when both have ended. The nested call's durations and {@link #whenHeld} do not apply, and it
  * fails with an {@link IllegalStateException} if that lease was lost. The caller is recognized by
- * its thread, and for publishers and {@code suspend} functions also by the Reactor context.
+ * its thread, and for publishers and {@code suspend} functions also by the Reactor context. It can
+ * be another such method, a lock adapter, or work passed to a method such as {@code runIfAcquired},
+ * but not a holder from {@code tryAcquire}. Calls from other threads find the lock taken, and so do
+ * calls of {@code LeaseLock} or a lock registry inside this method. A nested publisher that is
+ * subscribed after the release acquires the lock itself, and fails if it is taken.
  *
  * <p>A transaction that the method begins also ends under the lock. If the method joins its
  * caller's transaction instead, the lock is released before the commit, so the next holder may not
@@ -51,7 +56,11 @@ import org.springframework.aot.hint.annotation.Reflective;
  *
  * <p>As with other Spring annotations, calls from the same object bypass the proxy and take no
  * lock. A method that cannot be proxied, such as a private, static or final one, fails at startup.
- * So does an init or destroy method, such as one with {@code @PostConstruct}.
+ * So does an init or destroy method, such as one with {@code @PostConstruct}, a bean that is
+ * created too early to be proxied, an unknown variable in the key, or an invalid duration.
+ *
+ * <p>Other beans can call the method while they start, on any thread. Your own {@code LeaseLock}
+ * bean is created along with the first bean that has such a method, unless it depends on that bean.
  *
  * <p>Write durations as {@code 30s}, {@code 10m} or {@code PT1H}. All string attributes support
  * property placeholders.
@@ -71,8 +80,9 @@ public @interface Leased {
   /**
    * A SpEL expression over the method's arguments, such as {@code #region}, that gives each value
    * its own lock. Its text is appended to the name after a colon. The value must not be null, and
-   * must have a {@code toString()} that is the same in every JVM. By default, all calls share one
-   * lock.
+   * must have a {@code toString()} that is the same in every JVM; that of {@code java.util.Date} is
+   * not. Arrays are compared by content, and sets and maps are sorted. By default, all calls share
+   * one lock.
    *
    * <p>Set {@link #whenHeld} too, unless calls may be dropped:
    *

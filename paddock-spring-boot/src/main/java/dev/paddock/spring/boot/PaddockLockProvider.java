@@ -38,9 +38,13 @@ import org.apache.commons.logging.LogFactory;
  * }</pre>
  *
  * <p>Jobs can read their fencing token from {@link CurrentLease}. Durations are capped at 365 days.
- * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now.
- * Calls wait up to 10 seconds for a failing store; locking and extending then throw {@link
- * LockException}. Thread-safe; needs {@code shedlock-core}.
+ * If a configuration's {@code lockAtMostFor} has already passed, its durations count from now. A
+ * {@code lockAtMostFor} under 2 seconds can last 2 seconds after a crash. A name with control
+ * characters or more than 200 characters is stored as its first 100 characters and a hash.
+ *
+ * <p>Calls retry a failing store for 10 seconds, and each attempt may take Paddock's command
+ * timeout. Locking and extending then throw {@link LockException}, while unlocking continues in the
+ * background. This class is thread-safe, and needs {@code shedlock-core}.
  */
 public final class PaddockLockProvider implements ExtensibleLockProvider {
   private final LeaseLock leases;
@@ -49,7 +53,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   /**
    * Creates a provider that uses lock names as lease names.
    *
-   * @param leases not closed by the provider
+   * @param leases the lock to use, which the provider does not close
    */
   public PaddockLockProvider(LeaseLock leases) {
     this(leases, "");
@@ -58,7 +62,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
   /**
    * Creates a provider for an application that shares its store with others.
    *
-   * @param leases not closed by the provider
+   * @param leases the lock to use, which the provider does not close
    * @param prefix prepended to lock names
    */
   public PaddockLockProvider(LeaseLock leases, String prefix) {
@@ -110,7 +114,7 @@ public final class PaddockLockProvider implements ExtensibleLockProvider {
     return left.isNegative() ? Duration.ZERO : TimedLease.capped(left);
   }
 
-  /** When a lock ends at the earliest and at the latest. */
+  /** The earliest and latest times at which a lock ends. */
   private record Term(Instant earliestEnd, Instant end) {
     static Term of(LockConfiguration configuration) {
       Duration atLeast = TimedLease.capped(configuration.getLockAtLeastFor());

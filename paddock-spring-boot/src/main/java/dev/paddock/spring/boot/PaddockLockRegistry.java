@@ -44,10 +44,14 @@ import org.springframework.util.ClassUtils;
  * expires after it.
  *
  * <p>Locking, renewing and unlocking wait up to 10 seconds for a failing store, even {@code
- * tryLock()}. Each re-entry asks the store. After a lease is lost, re-entering throws {@link
- * CannotAcquireLockException}, as a store failure does, and the last {@code unlock} throws {@link
- * ConcurrentModificationException}. Unlocking from another thread throws {@link
- * IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
+ * tryLock()}. A longer wait time extends that, but a call fails if the store is down at the end of
+ * any minute of waiting. Names and durations are limited as in {@link PaddockLockProvider}.
+ *
+ * <p>Each re-entry asks the store, so a leader steps down at its first heartbeat after a loss.
+ * While the store does not respond, re-entry succeeds until the lease expires. After a lease is
+ * lost, re-entering throws {@link CannotAcquireLockException}, as a store failure does, and the
+ * last {@code unlock} throws {@link ConcurrentModificationException}. Unlocking from another thread
+ * throws {@link IllegalMonitorStateException}. Thread-safe; needs {@code spring-integration-core}.
  */
 @SuppressWarnings("rawtypes") // LockRegistry has no type parameter before Spring Integration 7
 public final class PaddockLockRegistry
@@ -60,14 +64,14 @@ public final class PaddockLockRegistry
   private final String prefix;
   private final RegistrySettings settings;
 
-  // Each key is the very string that its lock holds, so an entry lasts as long as its lock.
+  // Each lock references its own key, so an entry is collected only together with its lock.
   private final Map<String, WeakReference<RegistryLock>> locks = new WeakHashMap<>();
   private volatile boolean renewsAll;
 
   /**
    * Creates a registry with a lease time of 30 seconds.
    *
-   * @param leases not closed by the registry
+   * @param leases the lock to use, which the registry does not close
    * @param registryKey leases are named {@code registryKey:lockKey}
    */
   public PaddockLockRegistry(LeaseLock leases, String registryKey) {
@@ -79,7 +83,7 @@ public final class PaddockLockRegistry
    * does not limit how long a live thread keeps a lock, even a pool thread that never unlocks. For
    * a lock that expires, use {@code DistributedLock.lock(ttl)} or {@code tryLock(waitTime, ttl)}.
    *
-   * @param leases not closed by the registry
+   * @param leases the lock to use, which the registry does not close
    * @param registryKey leases are named {@code registryKey:lockKey}
    * @param leaseTime how long a crashed process keeps its locks; capped at 365 days
    */

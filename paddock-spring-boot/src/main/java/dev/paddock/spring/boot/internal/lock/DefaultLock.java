@@ -22,14 +22,14 @@ public final class DefaultLock implements AutoCloseable {
   private final ReentrantLock building = new ReentrantLock();
   private volatile @Nullable LeaseLock built;
 
-  /** The builder must look up no bean. */
+  /** Does not connect yet. The builder must not look up any beans. */
   public DefaultLock(
       ListenerBeans<LeaseListener> listeners, Function<List<LeaseListener>, LeaseLock> builder) {
     this.listeners = listeners;
     this.builder = builder;
   }
 
-  /** Returns the lock for its bean definition, where other beans may be created. */
+  /** Resolves the listener beans and returns the lock. Called by the lock's bean method. */
   public LeaseLock asBean() {
     listeners.start();
     return get();
@@ -50,7 +50,7 @@ public final class DefaultLock implements AutoCloseable {
     }
   }
 
-  /** A failed startup may never have made the lock a bean. */
+  /** Closes the lock, because Spring will not if startup fails before the lock becomes a bean. */
   @Override
   public void close() {
     LeaseLock lock = built;

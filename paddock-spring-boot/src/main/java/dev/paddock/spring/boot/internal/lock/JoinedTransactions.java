@@ -22,7 +22,7 @@ final class JoinedTransactions {
     this.target = target;
   }
 
-  /** Takes a call that is made inside a read-write transaction. */
+  /** Called when the method is invoked inside a read-write transaction. */
   void onCall() {
     if (!checked.getAndSet(true) && joins()) {
       Logs.of(Leased.class)

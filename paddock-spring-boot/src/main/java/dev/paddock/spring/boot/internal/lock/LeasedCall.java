@@ -31,7 +31,7 @@ final class LeasedCall {
   /** This call's lease, followed by those of the calls around it. */
   final List<SharedLease> leases;
 
-  /** Completes when the call has left its lease, and has released it if it was the last. */
+  /** Completes when the call has ended and, unless other calls share it, released its lease. */
   final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
   private final LeasedMethod method;
@@ -40,7 +40,7 @@ final class LeasedCall {
   private final MethodInvocation invocation;
   private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
 
-  @SuppressWarnings("UnnecessaryLambda") // It is removed by its identity.
+  @SuppressWarnings("UnnecessaryLambda") // unwatch() needs the same instance.
   private final Runnable onLoss = () -> lost.complete(true);
 
   LeasedCall(
@@ -70,7 +70,7 @@ final class LeasedCall {
   }
 
   void onJoinedTransaction() {
-    // A nested call leaves the lock held, so only the outer call's position matters.
+    // A nested call does not release the lock, so only the outermost call is checked.
     if (!nested) {
       method.transactions.onCall();
     }
@@ -83,7 +83,7 @@ final class LeasedCall {
     }
   }
 
-  /** Leaves the lease, and then runs the task on the executor. */
+  /** Releases this call's share of the lease, then runs the task on the executor. */
   void releaseThen(Runnable task) {
     releaseThen(Duration.ZERO, task);
   }
@@ -158,7 +158,7 @@ final class LeasedCall {
       Object value = work.get();
       releaseThen(() -> result.complete(value));
     } catch (CancellationException e) {
-      // A cancelled task may still be running, and its future cannot tell.
+      // A cancelled task may still be running, so let the lease expire instead of freeing it.
       releaseThen(lease.remaining(), () -> result.completeExceptionally(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -144,9 +144,7 @@ public final class LeasedKey {
     return text(value);
   }
 
-  /**
-   * Same as {@code toString()} wherever that is stable, since all processes must agree on names.
-   */
+  /** Formats a key identically in every JVM, using {@code toString()} wherever that is stable. */
   public static String text(@Nullable Object value) {
     if (value == null) {
       return "null";
@@ -189,7 +187,7 @@ public final class LeasedKey {
     return text.toString();
   }
 
-  /** Applies the same rules to the operands of a string concatenation. */
+  /** Formats the operands of a SpEL string concatenation identically in every JVM. */
   private static final class Operands extends StandardTypeConverter {
     @Override
     public boolean canConvert(@Nullable TypeDescriptor source, TypeDescriptor target) {

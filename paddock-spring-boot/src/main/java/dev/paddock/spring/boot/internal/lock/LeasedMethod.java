@@ -98,7 +98,7 @@ public final class LeasedMethod {
     options = leased.interruptOnLoss() ? chosen.interruptOnLoss() : chosen;
   }
 
-  /** Default options that log a lost lease. */
+  /** Returns the default options, with a callback that logs a lost lease. */
   public static LeaseOptions loggingLoss() {
     return LeaseOptions.defaults()
         .onLost(
@@ -146,7 +146,7 @@ public final class LeasedMethod {
     }
   }
 
-  /** Logs the skipped call, or throws if the method asked for that. */
+  /** Handles a taken lock: throws if {@code whenHeld} is FAIL, and otherwise logs the skip. */
   void onHeld(String name) {
     if (failWhenHeld) {
       throw held(name);

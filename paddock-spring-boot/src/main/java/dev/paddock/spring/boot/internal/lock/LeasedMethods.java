@@ -27,7 +27,7 @@ import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
-/** Finds methods that are {@link Leased}, checks them when their bean is made, and runs them. */
+/** The pointcut and interceptor for {@link Leased} methods. Matching also validates them. */
 public final class LeasedMethods extends StaticMethodMatcherPointcut implements MethodInterceptor {
 
   public static final String ADVISOR_NAME = "paddockLeasedAdvisor";
@@ -61,7 +61,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     return find(method, targetClass).isPresent();
   }
 
-  /** Has the lock made if any bean so far has a leased method. */
+  /** Creates the lock bean if any existing bean has a leased method. */
   public void connectIfUsed() {
     if (known.values().stream().anyMatch(Optional::isPresent)) {
       var unused = bean.get();
@@ -69,7 +69,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     started = true;
   }
 
-  /** Fetches what the calls of a bean with leased methods need, on the thread that creates it. */
+  /** Looks up the lock while a leased bean is created, so that its calls need no bean lookup. */
   void prepare() {
     Beans.fetchAhead(
         () -> {
@@ -90,7 +90,7 @@ public final class LeasedMethods extends StaticMethodMatcherPointcut implements 
     if (found == null) {
       Method specific = AopUtils.getMostSpecificMethod(method, target);
       Leased leased = AnnotatedElementUtils.findMergedAnnotation(specific, Leased.class);
-      // Not inside the map's own lock: reading asks for beans, which are matched here too.
+      // Avoids computeIfAbsent, because parsing can create beans, which reenters this method.
       found = leased == null ? Optional.empty() : Optional.of(read(leased, specific, target));
       known.put(key, found);
     }

@@ -59,7 +59,7 @@ public final class LeasedProxyCheck
             .toList();
   }
 
-  /** Before the bean has its proxy, so that Spring can still resolve a cycle with the lock. */
+  /** Runs before the bean is proxied, so that Spring can still resolve a cycle with the lock. */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
     List<Method> methods = leased.computeIfAbsent(bean.getClass(), LeasedProxyCheck::leasedMethods);
@@ -79,7 +79,9 @@ public final class LeasedProxyCheck
     return bean;
   }
 
-  /** Finds what post-processing misses: early beans, and proxies in dependency cycles. */
+  /**
+   * Checks the beans that post-processing misses: early beans, and proxies in dependency cycles.
+   */
   @Override
   public void afterSingletonsInstantiated() {
     for (String name : beans.getSingletonNames()) {

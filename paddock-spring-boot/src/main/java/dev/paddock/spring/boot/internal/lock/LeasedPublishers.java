@@ -55,7 +55,7 @@ final class LeasedPublishers {
     if (former.isEmpty()) {
       return acquire(method, request, () -> method.onHeld(request.name));
     }
-    // The outer call has ended. Its release must not get in the way, and a nested call never skips.
+    // The outer call has ended, so wait for its release. A nested call fails instead of skipping.
     Runnable fail =
         () -> {
           throw method.held(request.name);
@@ -81,7 +81,7 @@ final class LeasedPublishers {
             })
         .doFinally(
             signal -> {
-              // A cancellation can cross the grant.
+              // Release a lease that was granted just as the subscriber cancelled.
               if (!claimed.getAndSet(true)
                   && !acquiring.cancel(false)
                   && !acquiring.isCompletedExceptionally()) {

@@ -17,7 +17,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 
-/** How one call of a leased method gets its lease: from an enclosing call, or from the store. */
+/** Obtains the lease for one call of a leased method, from an enclosing call or from the store. */
 final class LeasedRequest {
   final String name;
   private final LeasedMethod method;
@@ -27,10 +27,10 @@ final class LeasedRequest {
   private final Set<LeasedCall> running;
 
   /**
-   * Sends nothing yet.
+   * Creates a request without sending it.
    *
    * @param enclosing the leases under which the caller runs
-   * @param running contains the call from its start until it has ended
+   * @param running the set of calls in progress, which this call joins while it runs
    */
   LeasedRequest(
       LeasedMethod method,
@@ -76,7 +76,7 @@ final class LeasedRequest {
 
   private CompletableFuture<@Nullable Object> acquireAndRun() {
     CompletableFuture<Optional<Lease>> acquiring = acquire();
-    // Not a dependent stage, whose cancellation would skip the step that releases a granted lease.
+    // A separate future, because cancelling a dependent stage would skip releasing a late grant.
     CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
     var unusedRun =
         acquiring
@@ -119,7 +119,7 @@ final class LeasedRequest {
     return null;
   }
 
-  /** Returns a lease on this lock that the caller had, for when {@link #nest} found it over. */
+  /** Returns the caller's earlier lease on this lock, after {@link #tryNest} found it released. */
   Optional<SharedLease> formerLease() {
     return enclosing.stream().filter(outer -> outer.isFor(lock, name)).findFirst();
   }

@@ -13,7 +13,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/** The leases that each thread has entered. */
+/** Keeps a stack of the leases under which each thread is running. */
 public final class LeasedScopes {
   // Weak, because a ShedLock lock may be unlocked by another thread, or never.
   private static final ThreadLocal<Deque<WeakReference<Scope>>> SCOPES =
@@ -55,7 +55,7 @@ public final class LeasedScopes {
     return scope;
   }
 
-  /** The time during which a lease is current. Any thread may end it, in any order. */
+  /** An entry in a thread's stack of leases. Any thread may exit it, in any order. */
   public static final class Scope {
     private final List<SharedLease> leases;
     private final WeakReference<Scope> reference = new WeakReference<>(this);

@@ -113,15 +113,13 @@ public final class LeasedShutdown
     return methods != null;
   }
 
-  /** Just before the connection factories, which stop in phase 0. */
+  /** Stops this bean just before the connection factories, which stop in phase 0. */
   @Override
   public int getPhase() {
     return 1;
   }
 
-  /**
-   * Without Lettuce, locks use the factory's own connections, so calls must end before it stops.
-   */
+  /** Waits for running calls on Jedis and Redisson, where locks use the factory's connections. */
   @Override
   public void stop() {
     if (Beans.existing(beans, RedisConnectionFactory.class).stream()

@@ -69,8 +69,8 @@ public final class Outage {
   }
 
   /**
-   * Waits until a release has reached the store. The engine repeats it, but only until it is
-   * closed, which may be the application's next step.
+   * Waits until a release has reached the store. The engine's background retries stop when the lock
+   * is closed, which may be the application's next step.
    *
    * @param hold how long the store may keep the lease after the release
    */

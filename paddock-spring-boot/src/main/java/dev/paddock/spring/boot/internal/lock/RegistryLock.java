@@ -110,7 +110,7 @@ public class RegistryLock implements Lock {
       return true;
     }
     if (own != null && own.timed == null) {
-      // After false, LockRegistryLeaderInitiator would step down without unlocking.
+      // If this returned false, LockRegistryLeaderInitiator would step down without unlocking.
       throw new CannotAcquireLockException("Lock " + name + " was lost; unlock it first");
     }
     Duration expiry = settings.renewsAll().getAsBoolean() ? null : ttl;
@@ -183,7 +183,7 @@ public class RegistryLock implements Lock {
     return hold != null && hold.thread.equals(Thread.currentThread()) ? hold : null;
   }
 
-  /** Extends the current thread's lock; by the registry's lease time if the argument is null. */
+  /** Extends the current thread's lock. A null TTL means the registry's lease time. */
   public void renew(@Nullable Duration ttl) {
     Hold hold = ownHold();
     if (hold == null) {
@@ -260,7 +260,7 @@ public class RegistryLock implements Lock {
       checkOwner();
     }
 
-    /** Asks the store. UNKNOWN means that the lock is valid by the clock. */
+    /** Extends the lease. UNKNOWN means that the store failed, but the lease has not expired. */
     ExtensionOutcome renew(@Nullable Duration ttl, boolean mayShorten) {
       Duration time = ttl == null ? settings.options().leaseTime() : ttl;
       ExtensionOutcome outcome;

@@ -9,10 +9,9 @@ import dev.paddock.LeaseOptions;
 import java.util.function.BooleanSupplier;
 
 /**
- * What the locks of one registry share.
+ * The settings that all locks of a registry share.
  *
- * @param leases acquires the leases
- * @param options has the registry's lease time, and no renewal
+ * @param options the registry's lease time, without renewal
  * @param renewsAll whether locks with a time to live are renewed too
  */
 public record RegistrySettings(LeaseLock leases, LeaseOptions options, BooleanSupplier renewsAll) {}

@@ -18,7 +18,15 @@ import java.util.function.Supplier;
 
 /**
  * A lease that its holder shares with nested calls. The last of them to leave releases it, because
- * a nested future or publisher can outlive the holder's own call. Thread-safe.
+ * a nested future or publisher can outlive the holder's own call. An adapter's unlock can therefore
+ * return without freeing the lock. Thread-safe.
+ *
+ * <p>Making the outer call wait would deadlock nested work that depends on the outer call's return.
+ * A separate lease would deadlock an outer call that waits for the nested result.
+ *
+ * <p>Asynchronous nested calls can run concurrently with each other and with the outer call. Only a
+ * thread or a Reactor context marks a call as nested, because otherwise unrelated threads could
+ * share a lock. {@link LeaseLock} is not reentrant, because its callers can pass the lease on.
  */
 public final class SharedLease implements WorkScope.Sharing {
   final Lease lease;
@@ -49,7 +57,7 @@ public final class SharedLease implements WorkScope.Sharing {
     this.lease = lease;
   }
 
-  /** An adapter may use another store, where the same name is another lock. */
+  /** Compares the lock as well as the name, because an adapter may use a different store. */
   boolean isFor(LeaseLock lock, String name) {
     return source.equals(lock) && lease.name().equals(name);
   }
@@ -65,7 +73,7 @@ public final class SharedLease implements WorkScope.Sharing {
    * @throws RuntimeException from {@code lost}, if the holder still runs but has lost the lease
    */
   boolean nest(Supplier<? extends RuntimeException> lost) {
-    // Read first: a lease that its last user releases meanwhile is not a lost one.
+    // Check validity first, so that a concurrent release is not mistaken for a loss.
     if (lease.isValid()) {
       return join();
     }
@@ -123,7 +131,7 @@ public final class SharedLease implements WorkScope.Sharing {
       lease.onLost(
           () -> {
             lost = true;
-            // One task each, since stopping a call runs the application's code.
+            // Each watcher gets its own task, because stopping a call runs application code.
             watchers.forEach(DirectCalls.executor(lease)::execute);
           });
     }

@@ -105,7 +105,7 @@ public final class TimedLease {
       }
       over = true;
     }
-    // A lease that ran out first has logged that itself.
+    // If the lease has already expired, its loss callback has logged a warning.
     if (lease.isValid()) {
       log.warn(
           "Lock \""
