@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class CacheAsideBuilder<V> {
   /** Keeps messages from suggesting options that only a {@link Cache} has. */
   private static final class AsideWording extends Wording {
-    private static final List<String> MISSING =
+    private static final List<String> UNSUPPORTED_OPTIONS =
         List.of(
             "failSafeFor",
             "maxQueuedLoads",
@@ -39,7 +39,7 @@ public final class CacheAsideBuilder<V> {
 
     @Override
     protected @Nullable String name(String term) {
-      return MISSING.contains(term) ? null : super.name(term);
+      return UNSUPPORTED_OPTIONS.contains(term) ? null : super.name(term);
     }
   }
 

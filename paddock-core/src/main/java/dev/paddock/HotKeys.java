@@ -30,7 +30,7 @@ import java.util.function.ToLongFunction;
  * is thread-safe.
  */
 public final class HotKeys implements PaddockListener {
-  private static final int USUAL_TRACKED = 10_000;
+  private static final int DEFAULT_MAX_KEYS = 10_000;
   private static final long EVENT_SCORE = 1_024;
 
   private record Id(String cache, String key) {}
@@ -68,15 +68,15 @@ public final class HotKeys implements PaddockListener {
 
   private final Map<Id, Counts> counts = new ConcurrentHashMap<>();
   private final AtomicBoolean evicting = new AtomicBoolean();
-  private final int tracked;
+  private final int maxKeys;
 
-  private HotKeys(int tracked) {
-    this.tracked = tracked;
+  private HotKeys(int maxKeys) {
+    this.maxKeys = maxKeys;
   }
 
   /** Creates a listener that tracks up to 10,000 keys. */
   public static HotKeys create() {
-    return create(USUAL_TRACKED);
+    return create(DEFAULT_MAX_KEYS);
   }
 
   /**
@@ -93,29 +93,29 @@ public final class HotKeys implements PaddockListener {
   @Override
   public void onEvent(CacheEvent event) {
     if (event instanceof CacheEvent.LoadEnded ended && ended.end() != CacheEvent.LoadEnd.AVOIDED) {
-      Counts of = of(event);
-      of.loads.increment();
-      of.loadNanos.add(ended.duration().toNanos());
+      Counts stats = countsFor(event);
+      stats.loads.increment();
+      stats.loadNanos.add(ended.duration().toNanos());
     } else if (event instanceof CacheEvent.WaitEnded ended) {
-      Counts of = of(event);
-      of.waits.increment();
-      of.waitNanos.add(ended.duration().toNanos());
+      Counts stats = countsFor(event);
+      stats.waits.increment();
+      stats.waitNanos.add(ended.duration().toNanos());
     } else if (event instanceof CacheEvent.LeaseContended) {
-      of(event).contentions.increment();
+      countsFor(event).contentions.increment();
     }
   }
 
-  private Counts of(CacheEvent event) {
-    Counts of = counts.computeIfAbsent(new Id(event.cache(), event.key()), id -> new Counts());
-    of.score.addAndGet(EVENT_SCORE);
-    if (counts.size() > tracked && evicting.compareAndSet(false, true)) {
+  private Counts countsFor(CacheEvent event) {
+    Counts stats = counts.computeIfAbsent(new Id(event.cache(), event.key()), id -> new Counts());
+    stats.score.addAndGet(EVENT_SCORE);
+    if (counts.size() > maxKeys && evicting.compareAndSet(false, true)) {
       try {
         evictColdest();
       } finally {
         evicting.set(false);
       }
     }
-    return of;
+    return stats;
   }
 
   /** Evicts a quarter of the keys, so that sorting is rare. */
@@ -124,7 +124,7 @@ public final class HotKeys implements PaddockListener {
         .map(
             entry -> Map.entry(entry.getKey(), entry.getValue().score.getAndUpdate(s -> s * 7 / 8)))
         .sorted(Map.Entry.<Id, Long>comparingByValue().reversed())
-        .skip(tracked - tracked / 4)
+        .skip(maxKeys - maxKeys / 4)
         .forEach(entry -> counts.remove(entry.getKey()));
   }
 

@@ -28,7 +28,7 @@ public final class ValuePolicy<T> {
   /** The TTL that means "do not store this value". Any TTL below 1 ms has that effect. */
   public static final Duration DO_NOT_STORE = Duration.ZERO;
 
-  private static final Duration SHORTEST = Duration.ofMillis(1);
+  private static final Duration MIN_TTL = Duration.ofMillis(1);
 
   private final Class<? super T> type;
   private final Predicate<T> test;
@@ -70,7 +70,7 @@ public final class ValuePolicy<T> {
    * @throws IllegalArgumentException if the TTL is below 1 ms
    */
   public ValuePolicy<T> timeToLive(Duration timeToLive) {
-    if (requireNonNull(timeToLive, "timeToLive").compareTo(SHORTEST) < 0) {
+    if (requireNonNull(timeToLive, "timeToLive").compareTo(MIN_TTL) < 0) {
       throw new IllegalArgumentException("timeToLive must be at least 1 ms, is " + timeToLive);
     }
     return timeToLiveFrom(value -> timeToLive);
@@ -101,6 +101,6 @@ public final class ValuePolicy<T> {
     }
     Duration computed =
         requireNonNull(timeToLive.apply(loaded), "the function of timeToLiveFrom returned null");
-    return computed.compareTo(SHORTEST) < 0 ? DO_NOT_STORE : computed;
+    return computed.compareTo(MIN_TTL) < 0 ? DO_NOT_STORE : computed;
   }
 }

@@ -104,30 +104,30 @@ final class WarmUpStore implements FillStore {
   @Override
   public CompletionStage<PutOutcome> put(
       StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis) {
-    throw onlyLoads();
+    throw unsupported();
   }
 
   @Override
   public CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis) {
-    throw onlyLoads();
+    throw unsupported();
   }
 
   @Override
   public CompletionStage<Void> expire(StoreKey key, long holdOffMillis) {
-    throw onlyLoads();
+    throw unsupported();
   }
 
   @Override
   public CompletionStage<Long> raiseBarrier(BarrierRequest request) {
-    throw onlyLoads();
+    throw unsupported();
   }
 
   @Override
   public HintSubscription watch(byte[] space, ChangeListener listener) {
-    throw onlyLoads();
+    throw unsupported();
   }
 
-  private static UnsupportedOperationException onlyLoads() {
+  private static UnsupportedOperationException unsupported() {
     return new UnsupportedOperationException("the warm-up only loads and waits");
   }
 }

@@ -48,11 +48,11 @@ public final class Deadlines {
    * objects.
    */
   public abstract static class Deadline {
-    private static final AtomicIntegerFieldUpdater<Deadline> OVER =
+    private static final AtomicIntegerFieldUpdater<Deadline> DONE =
         AtomicIntegerFieldUpdater.newUpdater(Deadline.class, "over");
 
     private long atNanos;
-    private volatile int over;
+    private volatile int done;
 
     /** Called if the deadline passes before {@link #finish} is called. */
     protected abstract void expired();
@@ -64,11 +64,11 @@ public final class Deadlines {
 
     /** Cancels the deadline. Returns false if it has already expired or finished. */
     public final boolean finish() {
-      return OVER.compareAndSet(this, 0, 1);
+      return DONE.compareAndSet(this, 0, 1);
     }
 
-    private boolean isOver() {
-      return over != 0;
+    private boolean isDone() {
+      return done != 0;
     }
 
     private void expire() {
@@ -97,18 +97,18 @@ public final class Deadlines {
     private final List<Deadline> extended = new ArrayList<>();
     private long recheckNanos;
     private long graceEndNanos = env.nanoTime();
-    private boolean armed;
+    private boolean timerScheduled;
 
     void add(Deadline deadline) {
       boolean arm = false;
       lock.lock();
       try {
-        while (!waiting.isEmpty() && waiting.peek().isOver()) {
+        while (!waiting.isEmpty() && waiting.peek().isDone()) {
           waiting.poll();
         }
         waiting.add(deadline);
-        if (!armed) {
-          armed = true;
+        if (!timerScheduled) {
+          timerScheduled = true;
           arm = true;
         }
       } finally {
@@ -142,7 +142,7 @@ public final class Deadlines {
           again.forEach(deadline -> extendOrCollect(deadline, now, due));
         }
         for (Deadline head = waiting.peek(); head != null; head = waiting.peek()) {
-          if (!head.isOver() && head.atNanos - now > 0) {
+          if (!head.isDone() && head.atNanos - now > 0) {
             next = head.atNanos - now;
             break;
           }
@@ -152,7 +152,7 @@ public final class Deadlines {
         if (!extended.isEmpty()) {
           next = Math.min(next, recheckNanos - now);
         }
-        armed = next != Long.MAX_VALUE;
+        timerScheduled = next != Long.MAX_VALUE;
       } finally {
         lock.unlock();
       }
@@ -163,7 +163,7 @@ public final class Deadlines {
     }
 
     private void extendOrCollect(Deadline deadline, long now, List<Deadline> due) {
-      if (deadline.isOver()) {
+      if (deadline.isDone()) {
         return;
       }
       long left = Math.max(timeoutNanos - deadline.silentNanos(), graceEndNanos - now);

@@ -16,26 +16,26 @@ import java.util.function.Consumer;
 public final class Events<E> {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
 
-  private final List<Told<E>> listeners;
-  private final AtomicBoolean reported = new AtomicBoolean();
+  private final List<Registration<E>> listeners;
+  private final AtomicBoolean failureLogged = new AtomicBoolean();
 
-  private record Told<E>(Object listener, Consumer<E> telling) {}
+  private record Registration<E>(Object listener, Consumer<E> callback) {}
 
-  private Events(List<Told<E>> listeners) {
+  private Events(List<Registration<E>> listeners) {
     this.listeners = listeners;
   }
 
   public static Events<CacheEvent> ofCaches(List<PaddockListener> listeners) {
     return new Events<>(
         listeners.stream()
-            .map(listener -> new Told<CacheEvent>(listener, listener::onEvent))
+            .map(listener -> new Registration<CacheEvent>(listener, listener::onEvent))
             .toList());
   }
 
   public static Events<LeaseEvent> ofLeases(List<LeaseListener> listeners) {
     return new Events<>(
         listeners.stream()
-            .map(listener -> new Told<LeaseEvent>(listener, listener::onEvent))
+            .map(listener -> new Registration<LeaseEvent>(listener, listener::onEvent))
             .toList());
   }
 
@@ -45,17 +45,17 @@ public final class Events<E> {
   }
 
   public void emit(E event) {
-    for (Told<E> each : listeners) {
-      guard(each.listener(), () -> each.telling().accept(event));
+    for (Registration<E> each : listeners) {
+      guard(each.listener(), () -> each.callback().accept(event));
     }
   }
 
   /** Runs a listener's callback, and keeps its exceptions from reaching the caller. */
-  public void guard(Object listener, Runnable telling) {
+  public void guard(Object listener, Runnable callback) {
     try {
-      telling.run();
+      callback.run();
     } catch (Throwable e) {
-      if (reported.compareAndSet(false, true)) {
+      if (failureLogged.compareAndSet(false, true)) {
         LOGGER.log(
             System.Logger.Level.WARNING,
             "listener "

@@ -57,31 +57,31 @@ public final class Opening<S> {
   /**
    * Opens the store on this thread. If that fails, logs a warning and retries in the background.
    *
-   * @param meanwhile sentences for that warning, which say how calls behave without the store
+   * @param outageText sentences for that warning, which say how calls behave without the store
    */
-  public void nowOrLater(String meanwhile) {
+  public void nowOrLater(String outageText) {
     try {
       now();
     } catch (StoreException e) {
-      onFirstFailure(e, meanwhile);
+      onFirstFailure(e, outageText);
     }
   }
 
   /**
    * Opens the store in the background when it is first {@linkplain #demand needed}.
    *
-   * @param meanwhile sentences for the log, which say how calls behave without the store
+   * @param outageText sentences for the log, which say how calls behave without the store
    */
-  public void onDemand(String meanwhile) {
+  public void onDemand(String outageText) {
     firstAttempt = new CompletableFuture<>();
     deferred.set(
         () -> {
           try {
-            keep(open.get());
+            publish(open.get());
           } catch (StoreException e) {
-            onFirstFailure(e, meanwhile);
+            onFirstFailure(e, outageText);
           } catch (RuntimeException | Error e) {
-            onFirstFailure(cannotOpen(e), meanwhile);
+            onFirstFailure(cannotOpen(e), outageText);
           } finally {
             firstAttempt.complete(true);
           }
@@ -126,13 +126,16 @@ public final class Opening<S> {
     return firstAttempt.isDone();
   }
 
-  private void onFirstFailure(StoreException e, String meanwhile) {
+  private void onFirstFailure(StoreException e, String outageText) {
     failure = e;
     if (!isClosed()) {
       LOGGER.log(
           System.Logger.Level.WARNING,
-          "started without the store and will keep retrying: " + e.getMessage() + ". " + meanwhile);
-      later(this::tryOnce);
+          "started without the store and will keep retrying: "
+              + e.getMessage()
+              + ". "
+              + outageText);
+      scheduleRetry(this::tryOnce);
     }
   }
 
@@ -141,16 +144,16 @@ public final class Opening<S> {
   }
 
   /** Adds jitter to the delay, so that processes do not all retry at the same moment. */
-  private void later(Runnable attempt) {
+  private void scheduleRetry(Runnable attempt) {
     long pause = RETRY_NANOS + Math.floorMod(env.randomLong(), RETRY_NANOS / 2);
     try {
-      env.schedule(() -> begin(attempt), pause);
+      env.schedule(() -> submit(attempt), pause);
     } catch (RejectedExecutionException e) {
       LOGGER.log(System.Logger.Level.DEBUG, "closed before the store became available", e);
     }
   }
 
-  private void begin(Runnable attempt) {
+  private void submit(Runnable attempt) {
     try {
       // Opening blocks, so it must not run on the timer thread.
       env.executor().execute(attempt);
@@ -173,7 +176,7 @@ public final class Opening<S> {
         LOGGER.log(
             System.Logger.Level.WARNING, "the store is still unavailable: " + e.getMessage());
       }
-      later(this::tryOnce);
+      scheduleRetry(this::tryOnce);
       return;
     } catch (PaddockException e) {
       // Interrupted: the executor is being closed.
@@ -182,10 +185,10 @@ public final class Opening<S> {
     } catch (RuntimeException e) {
       failure = cannotOpen(e);
       LOGGER.log(System.Logger.Level.WARNING, "the store can't be opened; retrying", e);
-      later(this::tryOnce);
+      scheduleRetry(this::tryOnce);
       return;
     }
-    if (keep(store)) {
+    if (publish(store)) {
       LOGGER.log(System.Logger.Level.INFO, "the store is now available");
     }
   }
@@ -193,17 +196,17 @@ public final class Opening<S> {
   private void tryQuietly() {
     try {
       if (!isClosed()) {
-        keep(open.get());
+        publish(open.get());
       }
     } catch (RuntimeException e) {
       failure = e;
-      later(this::tryQuietly);
+      scheduleRetry(this::tryQuietly);
     }
     firstAttempt.complete(true);
   }
 
   /** Publishes the opened store. If this opener has stopped, closes the store and returns false. */
-  private boolean keep(S store) {
+  private boolean publish(S store) {
     boolean late;
     lock.lock();
     try {

@@ -41,7 +41,7 @@ public final class SystemEnvironment implements Environment {
    */
   public static SystemEnvironment create() {
     ScheduledThreadPoolExecutor timers =
-        new ScheduledThreadPoolExecutor(1, daemons("paddock-timer"));
+        new ScheduledThreadPoolExecutor(1, daemonThreadFactory("paddock-timer"));
     timers.setRemoveOnCancelPolicy(true);
     timers.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return new SystemEnvironment(timers, newExecutor());
@@ -53,11 +53,11 @@ public final class SystemEnvironment implements Environment {
           Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
     } catch (ReflectiveOperationException e) {
       // Java 17 to 20: no virtual threads.
-      return Executors.newCachedThreadPool(daemons("paddock-worker"));
+      return Executors.newCachedThreadPool(daemonThreadFactory("paddock-worker"));
     }
   }
 
-  private static ThreadFactory daemons(String name) {
+  private static ThreadFactory daemonThreadFactory(String name) {
     AtomicLong count = new AtomicLong();
     return task -> {
       Thread thread = new Thread(task, name + "-" + count.incrementAndGet());

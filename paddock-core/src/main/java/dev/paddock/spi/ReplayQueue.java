@@ -47,7 +47,7 @@ public final class ReplayQueue<T> {
     final T target;
     final int rank;
     final Supplier<? extends CompletionStage<?>> send;
-    final long sequence = added++;
+    final long sequence = nextSequence++;
     long failures;
     @Nullable CompletableFuture<@Nullable Void> attempt;
 
@@ -68,7 +68,7 @@ public final class ReplayQueue<T> {
   private final Map<T, Entry> entries = new ConcurrentHashMap<>();
   private final Set<Object> busyShards = new HashSet<>();
   private Environment.@Nullable Timer timer;
-  private long added;
+  private long nextSequence;
   private boolean closed;
 
   /**
@@ -146,7 +146,7 @@ public final class ReplayQueue<T> {
   /** As {@link #supersede(Object)}, but a queued command of higher rank stays. */
   public Runnable supersede(T target, int rank) {
     Entry entry = entries.get(target);
-    return entry == null || entry.rank > rank ? () -> {} : () -> ended(entry, true);
+    return entry == null || entry.rank > rank ? () -> {} : () -> onAttemptEnded(entry, true);
   }
 
   /** Returns whether nothing is queued. Takes no lock. */
@@ -209,7 +209,7 @@ public final class ReplayQueue<T> {
     }
     sent.whenComplete(
         (reply, error) -> {
-          ended(entry, error == null);
+          onAttemptEnded(entry, error == null);
           if (error == null) {
             attempt.complete(null);
           } else {
@@ -219,7 +219,7 @@ public final class ReplayQueue<T> {
     return attempt.copy();
   }
 
-  private void ended(Entry entry, boolean succeeded) {
+  private void onAttemptEnded(Entry entry, boolean succeeded) {
     lock.lock();
     try {
       entry.attempt = null;
@@ -304,10 +304,11 @@ public final class ReplayQueue<T> {
     } finally {
       lock.unlock();
     }
-    shards.forEach((shard, targets) -> sendBatch(targets, 0, BATCH_PAUSE_NANOS, () -> idle(shard)));
+    shards.forEach(
+        (shard, targets) -> sendBatch(targets, 0, BATCH_PAUSE_NANOS, () -> markIdle(shard)));
   }
 
-  private void idle(Object shard) {
+  private void markIdle(Object shard) {
     lock.lock();
     try {
       busyShards.remove(shard);

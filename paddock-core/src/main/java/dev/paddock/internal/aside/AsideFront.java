@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * call to a read or write operation.
  */
 public final class AsideFront<K, V> implements CacheAside<K, V> {
-  private static final Duration SHORTEST = Duration.ofMillis(1);
+  private static final Duration MIN_TTL = Duration.ofMillis(1);
 
   private static final ValuePolicy<Object> ANY = ValuePolicy.of(Object.class);
 
@@ -55,7 +55,7 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
     requireNonNull(loader, "loader");
     AsideKey<V> access = of(key);
     access.policy = (ValuePolicy<V>) policy;
-    access.requested = timeToLive;
+    access.requestedTtl = timeToLive;
     Bypass bypass = access.bypass();
     return (T)
         (bypass == null
@@ -96,7 +96,7 @@ public final class AsideFront<K, V> implements CacheAside<K, V> {
   }
 
   static Duration checked(Duration timeToLive) {
-    if (requireNonNull(timeToLive, "timeToLive").compareTo(SHORTEST) < 0) {
+    if (requireNonNull(timeToLive, "timeToLive").compareTo(MIN_TTL) < 0) {
       throw new IllegalArgumentException("timeToLive must be at least 1 ms, is " + timeToLive);
     }
     return timeToLive;

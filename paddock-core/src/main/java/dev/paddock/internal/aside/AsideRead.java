@@ -47,17 +47,17 @@ final class AsideRead<V, E extends Exception> {
     boolean hit = key.isHit(found);
     coordinator.onRead(key.engineKey(), hit);
     if (found != null && hit) {
-      AppKey.Hit<V> due = due(found);
+      AppKey.Hit<V> due = hitToRefresh(found);
       return due == null ? found : claim(due);
     }
     key.rejected = found;
     key.checkTimeToLive();
-    if (isLoadingHere()) {
+    if (isLoadingOnThisThread()) {
       return key.load(loader);
     }
     missed = key.reach == Reach.FLEET;
     if (OpenLoad.goesThrough(key.engine())) {
-      return storePlainly(loader.load());
+      return storeWithoutLease(loader.load());
     }
     if (missed ? !mayTakeLease() : !key.isDirect()) {
       key.reach = Reach.CALLER;
@@ -67,8 +67,8 @@ final class AsideRead<V, E extends Exception> {
     return claim(null);
   }
 
-  private @Nullable V storePlainly(@Nullable V value) {
-    AsideValue<V> result = missed ? key.storable(value) : null;
+  private @Nullable V storeWithoutLease(@Nullable V value) {
+    AsideValue<V> result = missed ? key.toStorable(value) : null;
     if (result != null) {
       key.beforePlainPut();
       result.write();
@@ -81,21 +81,21 @@ final class AsideRead<V, E extends Exception> {
     return timing == Timing.IMMEDIATE || (timing == Timing.AT_COMMIT && !key.holdsTooManyFills());
   }
 
-  private boolean isLoadingHere() {
+  private boolean isLoadingOnThisThread() {
     return OpenLoad.find(key.id(), OpenLoad.current()) != null;
   }
 
-  private AppKey.@Nullable Hit<V> due(V hit) {
+  private AppKey.@Nullable Hit<V> hitToRefresh(V hit) {
     Refreshes refreshes = coordinator.refreshes();
     if (refreshes == null
         || !key.isDirect()
-        || isLoadingHere()
+        || isLoadingOnThisThread()
         || OpenLoad.isDeep()
         || !refreshes.isDue(key.engineKey(), loader.getClass(), key.isInTransaction())) {
       return null;
     }
     try {
-      AsideValue<V> stored = key.storable(hit);
+      AsideValue<V> stored = key.toStorable(hit);
       return stored == null ? null : new AppKey.Hit<>(hit, key.encode(hit), stored.timeToLive());
     } catch (RuntimeException e) {
       // Without Paddock this call would have hit.
@@ -155,7 +155,7 @@ final class AsideRead<V, E extends Exception> {
   private @Nullable V load(OpenLoad load) throws E {
     V value = load.<@Nullable V, E>run(() -> key.load(loader));
     load.returned();
-    AsideValue<V> result = key.storable(value);
+    AsideValue<V> result = key.toStorable(value);
     if (result == null) {
       return value;
     }
@@ -171,7 +171,7 @@ final class AsideRead<V, E extends Exception> {
     } else if (load.changedItsKey()) {
       // The loader's own write may have revoked the lease. Write the result anyway, as hand-written
       // code would.
-      key.quietly(result::write);
+      key.runIgnoringOutage(result::write);
     } else if (key.isDirect()) {
       fill(load, result);
     } else {
@@ -202,7 +202,7 @@ final class AsideRead<V, E extends Exception> {
       // Redis answers the application but not the engine, perhaps because of an ACL.
       result.writeIfAbsent();
     } else if (missed && key.outage() == null && outcome == Fill.REFUSED) {
-      key.quietly(key::checkType);
+      key.runIgnoringOutage(key::checkType);
     }
   }
 }

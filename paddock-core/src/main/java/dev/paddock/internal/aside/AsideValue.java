@@ -48,7 +48,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
   }
 
   void write() {
-    unlessUnserializable(this::set);
+    writeIfSerializable(this::set);
   }
 
   /** Overwrites the key, and returns whether the value was written. */
@@ -68,7 +68,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
 
   private boolean guarded(BooleanSupplier write) {
     try {
-      return key.guarded(() -> unlessUnserializable(write));
+      return key.guarded(() -> writeIfSerializable(write));
     } catch (Unavailable e) {
       return false;
     }
@@ -78,7 +78,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
    * Runs a write, and returns false if it failed in the serializer. Serializers throw all kinds of
    * exceptions, so the only way to find out is to serialize the value again.
    */
-  private boolean unlessUnserializable(BooleanSupplier write) {
+  private boolean writeIfSerializable(BooleanSupplier write) {
     try {
       return write.getAsBoolean();
     } catch (RuntimeException e) {

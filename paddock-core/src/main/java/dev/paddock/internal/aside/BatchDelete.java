@@ -36,7 +36,7 @@ final class BatchDelete<V> {
     if (replayed) {
       keys.forEach(key -> OpenLoad.onChange(key.id()));
       List<KeyRange> ranges = keys.stream().map(BatchDelete::range).toList();
-      replayed = !new AsideWrite<>(first, writer).writesByHand(ranges, true);
+      replayed = !new AsideWrite<>(first, writer).prepareUntrackedWrite(ranges, true);
     }
     for (int from = 0; from < keys.size(); from += BATCH) {
       List<AsideKey<V>> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));

@@ -28,7 +28,7 @@ record PlainRead<V, E extends Exception>(
     } finally {
       end.run();
     }
-    AsideValue<V> result = key.storable(value);
+    AsideValue<V> result = key.toStorable(value);
     if (result != null) {
       // In a caller's own pipeline or MULTI, a further read would add a reply.
       if (observation != null && key.timing() != Timing.UNKNOWN) {

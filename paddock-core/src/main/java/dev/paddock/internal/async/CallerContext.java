@@ -20,7 +20,7 @@ public final class CallerContext {
 
   private final @Nullable Runnable decorated;
   private final Thread caller = Thread.currentThread();
-  private volatile @Nullable Thread inside;
+  private volatile @Nullable Thread threadInContext;
 
   private CallerContext(@Nullable Runnable decorated) {
     this.decorated = decorated;
@@ -70,11 +70,11 @@ public final class CallerContext {
    */
   public <T extends @Nullable Object> T call(Supplier<T> task) {
     Thread thread = Thread.currentThread();
-    if (decorated == null || thread.equals(caller) || thread.equals(inside)) {
+    if (decorated == null || thread.equals(caller) || thread.equals(threadInContext)) {
       return task.get();
     }
     AtomicReference<Supplier<T>> result = new AtomicReference<>();
-    inside = thread;
+    threadInContext = thread;
     try {
       run(
           () -> {
@@ -94,7 +94,7 @@ public final class CallerContext {
                     throw unchecked(notRun);
                   }));
     } finally {
-      inside = null;
+      threadInContext = null;
     }
     return requireNonNull(result.get(), "the taskDecorator swallowed an error").get();
   }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * repaired. Thread-safe.
  */
 final class Breaker {
-  static final int UNANSWERED = 3;
+  static final int TIMEOUTS_TO_OPEN = 3;
 
   /** The average delay between probes. Jitter varies it by up to 50% either way. */
   static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -51,7 +51,7 @@ final class Breaker {
   private final Deadlines deadlines;
 
   /** The shards that have timed out since their last reply; normally empty. */
-  private final ConcurrentHashMap<Object, Shard> troubled = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Object, Shard> failingShards = new ConcurrentHashMap<>();
 
   private volatile boolean stopped;
 
@@ -64,9 +64,9 @@ final class Breaker {
 
   /** The circuit of a shard that has timed out since its last reply. */
   private static final class Shard {
-    final AtomicInteger unanswered = new AtomicInteger();
-    final AtomicReference<State> state = new AtomicReference<>(State.TROUBLED);
-    final Set<String> cachesThatCarryOn = ConcurrentHashMap.newKeySet();
+    final AtomicInteger consecutiveTimeouts = new AtomicInteger();
+    final AtomicReference<State> state = new AtomicReference<>(State.FAILING);
+    final Set<String> cachesThatIgnoreErrors = ConcurrentHashMap.newKeySet();
     volatile @Nullable Throwable clientTimeout;
 
     boolean isOpen() {
@@ -74,72 +74,72 @@ final class Breaker {
     }
 
     boolean open() {
-      return state.compareAndSet(State.TROUBLED, State.OPEN);
+      return state.compareAndSet(State.FAILING, State.OPEN);
     }
   }
 
   /** A shard that has been removed must not open, because nothing would close it. */
   private enum State {
-    TROUBLED,
+    FAILING,
     OPEN,
     REMOVED
   }
 
   boolean isOpen(StoreKey key) {
-    if (troubled.isEmpty()) {
+    if (failingShards.isEmpty()) {
       return false;
     }
-    Shard shard = troubled.get(store.shardOf(key));
+    Shard shard = failingShards.get(store.shardOf(key));
     return shard != null && shard.isOpen();
   }
 
   int openShards() {
-    return (int) troubled.values().stream().filter(Shard::isOpen).count();
+    return (int) failingShards.values().stream().filter(Shard::isOpen).count();
   }
 
   /** Records a reply, which closes the circuit of the key's shard. */
   void answered(String cache, StoreKey key) {
-    if (!troubled.isEmpty()) {
+    if (!failingShards.isEmpty()) {
       close(store.shardOf(key), cache, key);
     }
   }
 
   void close(Object id, String cache, StoreKey key) {
-    Shard shard = troubled.remove(id);
+    Shard shard = failingShards.remove(id);
     if (shard != null && shard.state.getAndSet(State.REMOVED) == State.OPEN) {
-      tell(cache, key, false);
+      emitChange(cache, key, false);
     }
   }
 
   /** Records a timeout, and opens the circuit if there have been too many in a row. */
   void timedOut(String cache, StoreKey key) {
     Object id = store.shardOf(key);
-    Shard shard = troubled.computeIfAbsent(id, unknown -> new Shard());
-    if (shard.unanswered.incrementAndGet() >= UNANSWERED && shard.open()) {
-      tell(cache, key, true);
+    Shard shard = failingShards.computeIfAbsent(id, unknown -> new Shard());
+    if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN && shard.open()) {
+      emitChange(cache, key, true);
       scheduleProbe(id, shard, cache, key);
     }
   }
 
-  boolean isTroubled(ClientShard id) {
-    return troubled.containsKey(id);
+  boolean hasTimeouts(ClientShard id) {
+    return failingShards.containsKey(id);
   }
 
   @Nullable Throwable openedBy(ClientShard id) {
-    Shard shard = troubled.get(id);
+    Shard shard = failingShards.get(id);
     return shard != null && shard.isOpen() ? shard.clientTimeout : null;
   }
 
   void carriedOn(ClientShard id, String cache) {
-    Shard shard = troubled.get(id);
+    Shard shard = failingShards.get(id);
     if (shard != null) {
-      shard.cachesThatCarryOn.add(cache);
+      shard.cachesThatIgnoreErrors.add(cache);
     }
   }
 
   boolean callersCarryOn(ClientShard id, String cache) {
-    Shard shard = troubled.get(id);
-    return shard != null && shard.cachesThatCarryOn.contains(cache);
+    Shard shard = failingShards.get(id);
+    return shard != null && shard.cachesThatIgnoreErrors.contains(cache);
   }
 
   /** Records that a read through the application's client has timed out. */
@@ -149,13 +149,14 @@ final class Breaker {
       StoreKey key,
       Throwable failure,
       Supplier<CompletableFuture<Boolean>> probe) {
-    Shard shard = troubled.computeIfAbsent(id, unknown -> new Shard());
+    Shard shard = failingShards.computeIfAbsent(id, unknown -> new Shard());
     shard.clientTimeout = failure;
-    if (shard.unanswered.incrementAndGet() >= UNANSWERED
+    if (shard.consecutiveTimeouts.incrementAndGet() >= TIMEOUTS_TO_OPEN
         && openShards() < MAX_OPEN_CLIENT_SHARDS
         && shard.open()) {
-      tell(cache, key, true);
-      probeClient(() -> !stopped && troubled.get(id) == shard, probe, () -> close(id, cache, key));
+      emitChange(cache, key, true);
+      probeClient(
+          () -> !stopped && failingShards.get(id) == shard, probe, () -> close(id, cache, key));
     }
   }
 
@@ -205,7 +206,7 @@ final class Breaker {
   }
 
   private void probe(Object id, Shard shard, String cache, StoreKey key) {
-    if (stopped || troubled.get(id) != shard) {
+    if (stopped || failingShards.get(id) != shard) {
       return;
     }
     Probe probe = new Probe(() -> scheduleProbe(id, shard, cache, key));
@@ -233,19 +234,19 @@ final class Breaker {
   }
 
   private static final class Probe extends Deadlines.Deadline {
-    private final Runnable again;
+    private final Runnable retry;
 
-    Probe(Runnable again) {
-      this.again = again;
+    Probe(Runnable retry) {
+      this.retry = retry;
     }
 
     @Override
     protected void expired() {
-      again.run();
+      retry.run();
     }
   }
 
-  private void tell(String cache, StoreKey key, boolean nowOpen) {
+  private void emitChange(String cache, StoreKey key, boolean nowOpen) {
     if (events.on()) {
       events.emit(new CacheEvent.BreakerChanged(cache, key.toString(), nowOpen));
     }

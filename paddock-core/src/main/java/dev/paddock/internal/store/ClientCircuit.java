@@ -44,7 +44,7 @@ public final class ClientCircuit implements Circuit {
 
   @Override
   public void answered() {
-    if (breaker.isTroubled(shard)) {
+    if (breaker.hasTimeouts(shard)) {
       breaker.close(shard, cache, key.get());
     }
     if (!engine.problems().isEmpty()) {

@@ -24,7 +24,7 @@ public final class DroppedKeys {
   private static final int MAX_REQUEUED = 100_000;
 
   /** The store's clock may run slower than ours by one part in this many. */
-  private static final int DRIFT = 100;
+  private static final int DRIFT_DIVISOR = 100;
 
   /** Times are in nanoseconds since {@code originNanos}; 0 means never. */
   private record Table(
@@ -82,7 +82,7 @@ public final class DroppedKeys {
     // Ages are compared because the store's clock may have been unknown at the drop.
     long dropAge = (now() - droppedAt) / 1_000_000L;
     long entryAge = gateway.store().nowMillis(key) - entry.loadStartMillis();
-    return entryAge >= dropAge - dropAge / DRIFT - marginMillis;
+    return entryAge >= dropAge - dropAge / DRIFT_DIVISOR - marginMillis;
   }
 
   private long now() {

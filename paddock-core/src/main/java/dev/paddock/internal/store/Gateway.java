@@ -46,7 +46,7 @@ public final class Gateway {
   private final Events<CacheEvent> events;
   private final Wording wording;
   private final long timeoutMillis;
-  private final Map<String, PendingInvalidations> guards = new ConcurrentHashMap<>();
+  private final Map<String, PendingInvalidations> replayQueues = new ConcurrentHashMap<>();
   private volatile @Nullable Long failedNanos;
   private volatile boolean stopped;
 
@@ -181,7 +181,7 @@ public final class Gateway {
   /** Reads keys in one round trip. The returned stages have no timeout yet. */
   public Function<StoreKey, CompletionStage<ReadReply>> readAll(List<StoreKey> keys) {
     List<PendingInvalidations> queues =
-        guards.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
+        replayQueues.values().stream().filter(pending -> !pending.queue().isEmpty()).toList();
     List<StoreKey> asked =
         keys.stream()
             .filter(key -> !breaker.isOpen(key))
@@ -215,12 +215,12 @@ public final class Gateway {
 
   /** Makes {@link #ask} and bulk reads replay a key's queued invalidation first. */
   public void guard(String cache, PendingInvalidations pending) {
-    guards.putIfAbsent(cache, pending);
+    replayQueues.putIfAbsent(cache, pending);
   }
 
   private <T> Supplier<CompletionStage<T>> afterReplay(
       String cache, StoreKey key, Supplier<CompletionStage<T>> send) {
-    PendingInvalidations pending = guards.get(cache);
+    PendingInvalidations pending = replayQueues.get(cache);
     return pending == null || !pending.hasKey(key) ? send : () -> pending.afterReplay(key, send);
   }
 
@@ -276,7 +276,7 @@ public final class Gateway {
         }
         return;
       }
-      StoreCallback<T> to = take();
+      StoreCallback<T> to = takeCallback();
       if (error == null) {
         breaker.answered(cache, key);
         health.answered(cache, key, reply);
@@ -324,7 +324,7 @@ public final class Gateway {
     }
 
     /** Returns the callback and clears it, because this object may stay in the deadline queue. */
-    private @Nullable StoreCallback<T> take() {
+    private @Nullable StoreCallback<T> takeCallback() {
       StoreCallback<T> to = answer;
       answer = null;
       late = null;

@@ -92,10 +92,10 @@ public final class LateStore implements FillStore {
     return opened() != null;
   }
 
-  private <T> CompletionStage<T> ask(Function<FillStore, CompletionStage<T>> operation) {
+  private <T> CompletionStage<T> withStore(Function<FillStore, CompletionStage<T>> operation) {
     CompletableFuture<Boolean> first = opening.demand();
     if (!first.isDone()) {
-      return first.thenCompose(ended -> ask(operation));
+      return first.thenCompose(ended -> withStore(operation));
     }
     FillStore store = opened();
     return store == null
@@ -105,7 +105,7 @@ public final class LateStore implements FillStore {
 
   @Override
   public CompletionStage<ReadReply> read(StoreKey key) {
-    return ask(store -> store.read(key));
+    return withStore(store -> store.read(key));
   }
 
   @Override
@@ -116,67 +116,67 @@ public final class LateStore implements FillStore {
 
   @Override
   public CompletionStage<ReadReply> readHere(StoreKey key) {
-    return ask(store -> store.readHere(key));
+    return withStore(store -> store.readHere(key));
   }
 
   @Override
   public CompletionStage<AcquireReply> acquire(AcquireRequest request) {
-    return ask(store -> store.acquire(request));
+    return withStore(store -> store.acquire(request));
   }
 
   @Override
   public CompletionStage<FillOutcome> fill(FillRequest request) {
-    return ask(store -> store.fill(request));
+    return withStore(store -> store.fill(request));
   }
 
   @Override
   public CompletionStage<PutOutcome> put(
       StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis) {
-    return ask(store -> store.put(key, entry, ttlMillis, validForMillis));
+    return withStore(store -> store.put(key, entry, ttlMillis, validForMillis));
   }
 
   @Override
   public CompletionStage<Void> invalidate(StoreKey key, long holdOffMillis) {
-    return ask(store -> store.invalidate(key, holdOffMillis));
+    return withStore(store -> store.invalidate(key, holdOffMillis));
   }
 
   @Override
   public CompletionStage<Void> expire(StoreKey key, long holdOffMillis) {
-    return ask(store -> store.expire(key, holdOffMillis));
+    return withStore(store -> store.expire(key, holdOffMillis));
   }
 
   @Override
   public CompletionStage<Long> raiseBarrier(BarrierRequest request) {
-    return ask(store -> store.raiseBarrier(request));
+    return withStore(store -> store.raiseBarrier(request));
   }
 
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis) {
-    return ask(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis));
+    return withStore(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis));
   }
 
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
-    return ask(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis, note));
+    return withStore(store -> store.extend(key, owner, epoch, leaseMillis, graceMillis, note));
   }
 
   @Override
   public CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis) {
-    return ask(store -> store.release(key, owner, coolDownMillis, graceMillis));
+    return withStore(store -> store.release(key, owner, coolDownMillis, graceMillis));
   }
 
   @Override
   public CompletionStage<Boolean> releaseEarly(StoreKey key, String owner, long graceMillis) {
-    return ask(store -> store.releaseEarly(key, owner, graceMillis));
+    return withStore(store -> store.releaseEarly(key, owner, graceMillis));
   }
 
   @Override
   public CompletionStage<Boolean> releaseAndTally(
       StoreKey key, String owner, long graceMillis, long amount) {
-    return ask(store -> store.releaseAndTally(key, owner, graceMillis, amount));
+    return withStore(store -> store.releaseAndTally(key, owner, graceMillis, amount));
   }
 
   @Override
@@ -194,22 +194,22 @@ public final class LateStore implements FillStore {
 
   @Override
   public CompletionStage<Generation> generation(StoreKey key, boolean allShards) {
-    return ask(store -> store.generation(key, allShards));
+    return withStore(store -> store.generation(key, allShards));
   }
 
   @Override
   public CompletionStage<List<Long>> changeLog(StoreKey key, List<ChangeLogRequest> requests) {
-    return ask(store -> store.changeLog(key, requests));
+    return withStore(store -> store.changeLog(key, requests));
   }
 
   @Override
   public CompletionStage<KeyPage> scan(StoreKey pattern, boolean leased, @Nullable String cursor) {
-    return ask(store -> store.scan(pattern, leased, cursor));
+    return withStore(store -> store.scan(pattern, leased, cursor));
   }
 
   @Override
   public CompletionStage<PermitReply> syncPermits(PermitRequest request) {
-    return ask(store -> store.syncPermits(request));
+    return withStore(store -> store.syncPermits(request));
   }
 
   @Override

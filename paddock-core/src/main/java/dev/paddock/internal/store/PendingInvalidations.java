@@ -60,7 +60,7 @@ public final class PendingInvalidations {
             (nothing, error) ->
                 error == null
                     ? send.get()
-                    : CompletableFuture.<T>failedFuture(notReplayed(error, false)))
+                    : CompletableFuture.<T>failedFuture(replayFailure(error, false)))
         .thenCompose(reply -> reply);
   }
 
@@ -100,7 +100,7 @@ public final class PendingInvalidations {
         CompletableFuture.allOf(
             targets.stream().map(queue::replay).toArray(CompletableFuture[]::new));
     all.whenComplete(
-        (nothing, error) -> then.accept(error == null ? null : notReplayed(error, true)));
+        (nothing, error) -> then.accept(error == null ? null : replayFailure(error, true)));
   }
 
   private List<Target> queuedTags(List<String> tags) {
@@ -120,7 +120,7 @@ public final class PendingInvalidations {
    * Creates the exception for a command that a failed replay has blocked. If the replay's outcome
    * is unknown, so is that of a write, because the replay may have changed its key.
    */
-  private static StoreException notReplayed(Throwable wrapped, boolean write) {
+  private static StoreException replayFailure(Throwable wrapped, boolean write) {
     Throwable cause = wrapped.getCause() == null ? wrapped : wrapped.getCause();
     return new StoreException(
         "an invalidation is still queued: " + cause.getMessage(),

@@ -24,10 +24,10 @@ public final class Problems {
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** After this long without a recurrence, a failure is over. */
-  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Problems that last until their end is reported. All others are single failures. */
-  private static final Set<Kind> STATES =
+  private static final Set<Kind> LASTING_KINDS =
       EnumSet.of(
           Kind.NOTIFICATIONS_UNAVAILABLE,
           Kind.LOAD_LIMIT_DEGRADED,
@@ -48,7 +48,7 @@ public final class Problems {
   private final Map<String, Wording> wordings = new ConcurrentHashMap<>();
   private final Map<Id, Occurrence> active = new ConcurrentHashMap<>();
   private final Map<Id, Long> lastWarning = new ConcurrentHashMap<>();
-  private final Set<Id> announced = ConcurrentHashMap.newKeySet();
+  private final Set<Id> logged = ConcurrentHashMap.newKeySet();
 
   Problems(Environment env) {
     this.env = env;
@@ -65,7 +65,7 @@ public final class Problems {
     active.put(id, new Occurrence(subject, cause, now));
     Long last = lastWarning.putIfAbsent(id, now);
     if (last == null || (now - last >= LOG_INTERVAL_NANOS && lastWarning.replace(id, last, now))) {
-      announced.add(id);
+      logged.add(id);
       LOGGER.log(System.Logger.Level.WARNING, "Cache " + cache + ": " + message(id, cause), error);
     }
   }
@@ -79,9 +79,9 @@ public final class Problems {
     Occurrence last = active.get(id);
     boolean ended =
         last != null
-            && (last.subject.equals(subject) || env.nanoTime() - last.nanos >= QUIET_NANOS)
+            && (last.subject.equals(subject) || env.nanoTime() - last.nanos >= RECOVERY_NANOS)
             && active.remove(id, last);
-    if (ended && announced.remove(id)) {
+    if (ended && logged.remove(id)) {
       LOGGER.log(System.Logger.Level.INFO, "Cache " + cache + " has recovered from " + kind);
     }
     return ended;
@@ -100,7 +100,7 @@ public final class Problems {
     List<CacheProblem> all = new ArrayList<>();
     active.forEach(
         (id, last) -> {
-          long lasts = STATES.contains(id.kind) ? EXPIRY_NANOS : QUIET_NANOS;
+          long lasts = LASTING_KINDS.contains(id.kind) ? EXPIRY_NANOS : RECOVERY_NANOS;
           if (id.kind == Kind.INVALIDATIONS_QUEUED || env.nanoTime() - last.nanos < lasts) {
             all.add(new CacheProblem(id.cache, id.kind, message(id, last.cause)));
           }

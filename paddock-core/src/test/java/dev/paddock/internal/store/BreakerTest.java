@@ -34,7 +34,7 @@ final class BreakerTest {
         () -> {
           for (int read = 1; read <= 40_000; read++) {
             breaker.clientTimedOut(shard, "posts", key, timeout, CompletableFuture::new);
-            if (read % Breaker.UNANSWERED == 0) {
+            if (read % Breaker.TIMEOUTS_TO_OPEN == 0) {
               breaker.close(shard, "posts", key);
             }
           }

@@ -26,7 +26,7 @@ public final class ListenerBeans<L> {
   private final boolean anyDefined;
   private final Queue<Consumer<List<L>>> pending = new ArrayDeque<>();
   private final AtomicInteger earlyEvents = new AtomicInteger();
-  private final AtomicBoolean reported = new AtomicBoolean();
+  private final AtomicBoolean failureLogged = new AtomicBoolean();
   private volatile @Nullable List<L> listeners;
 
   public ListenerBeans(ListableBeanFactory beans, Class<L> type) {
@@ -62,7 +62,7 @@ public final class ListenerBeans<L> {
       try {
         event.accept(listener);
       } catch (Throwable e) {
-        if (reported.compareAndSet(false, true)) {
+        if (failureLogged.compareAndSet(false, true)) {
           Logs.of(ListenerBeans.class)
               .warn(
                   "listener " + listener.getClass().getName() + " threw; this is reported once", e);

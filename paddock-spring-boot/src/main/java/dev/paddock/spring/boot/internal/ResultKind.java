@@ -27,10 +27,10 @@ public enum ResultKind {
   /** A result that Spring reads and stores inconsistently, so Paddock does not protect it. */
   UNSUPPORTED;
 
-  private static final Map<Method, ResultKind> KNOWN = new ConcurrentReferenceHashMap<>();
+  private static final Map<Method, ResultKind> BY_METHOD = new ConcurrentReferenceHashMap<>();
 
   public static ResultKind of(Method method) {
-    ResultKind kind = requireNonNull(KNOWN.computeIfAbsent(method, ResultKind::classify));
+    ResultKind kind = requireNonNull(BY_METHOD.computeIfAbsent(method, ResultKind::classify));
     return kind == BLOCKING || Capabilities.ASYNC_RESULTS ? kind : UNSUPPORTED;
   }
 

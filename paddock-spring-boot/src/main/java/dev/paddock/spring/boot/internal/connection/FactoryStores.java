@@ -42,7 +42,7 @@ public final class FactoryStores {
   private static final boolean JEDIS_3 =
       ClassUtils.isPresent("redis.clients.jedis.BinaryJedis", FactoryStores.class.getClassLoader());
 
-  private static final int SMALLEST_POOL = 3;
+  private static final int MIN_POOL_SIZE_FOR_PUBSUB = 3;
 
   private FactoryStores() {}
 
@@ -61,7 +61,7 @@ public final class FactoryStores {
     StoreFactory lent =
         (environment, options) ->
             RedisFillStore.open(new FactoryTransport(target, environment), environment, options);
-    boolean lends = lendsConnections(target, interception);
+    boolean lends = usesFactoryConnections(target, interception);
     StoreFactory usual = lends ? lent : PaddockConnections.store(target);
     if (!forManager || interception.switchesOwnCachesOff()) {
       return usual;
@@ -85,7 +85,7 @@ public final class FactoryStores {
   public static LeaseStoreFactory forLocks(
       @Nullable RedisConnectionFactory factory, Interception interception) {
     RedisConnectionFactory target = target(factory, interception, false);
-    return target != null && lendsConnections(target, interception)
+    return target != null && usesFactoryConnections(target, interception)
         ? (environment, options) ->
             RedisLeaseStore.open(new FactoryTransport(target, environment), environment, options)
         : PaddockConnections.leases(target);
@@ -109,7 +109,7 @@ public final class FactoryStores {
   }
 
   /** Returns whether Paddock uses the factory's connections instead of opening its own. */
-  private static boolean lendsConnections(
+  private static boolean usesFactoryConnections(
       RedisConnectionFactory factory, Interception interception) {
     return interception.obstacle(factory) == null
         && !(Capabilities.OWN_LETTUCE_CONNECTIONS && isLettuce(factory));
@@ -136,7 +136,7 @@ public final class FactoryStores {
     return !(jedis.getUsePool() || jedis.isRedisSentinelAware())
         || pool == null
         || pool.getMaxTotal() <= 0
-        || pool.getMaxTotal() >= SMALLEST_POOL;
+        || pool.getMaxTotal() >= MIN_POOL_SIZE_FOR_PUBSUB;
   }
 
   /** Returns the command timeout of a Lettuce factory, or zero for any other. */

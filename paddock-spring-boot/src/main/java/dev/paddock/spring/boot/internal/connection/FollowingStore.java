@@ -25,10 +25,10 @@ import org.springframework.util.ReflectionUtils;
  * and the outbox must reach it.
  */
 final class FollowingStore {
-  private final FillStore own;
+  private final FillStore originalStore;
   private final Repointing repointing;
   private final Supplier<CompletionStage<? extends FillStore>> opener;
-  private final AtomicReference<CompletableFuture<FillStore>> lent =
+  private final AtomicReference<CompletableFuture<FillStore>> factoryStore =
       new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
   private final FillStore adopted = view(FillStore.class, FillStore::adopted);
   private final MarkerStore markers =
@@ -36,15 +36,20 @@ final class FollowingStore {
   private volatile boolean closed;
 
   private FollowingStore(
-      FillStore own, Repointing repointing, Supplier<CompletionStage<? extends FillStore>> opener) {
-    this.own = own;
+      FillStore originalStore,
+      Repointing repointing,
+      Supplier<CompletionStage<? extends FillStore>> opener) {
+    this.originalStore = originalStore;
     this.repointing = repointing;
     this.opener = opener;
   }
 
   static FillStore of(
-      FillStore own, Repointing repointing, Supplier<CompletionStage<? extends FillStore>> opener) {
-    return new FollowingStore(own, repointing, opener).view(FillStore.class, store -> store);
+      FillStore originalStore,
+      Repointing repointing,
+      Supplier<CompletionStage<? extends FillStore>> opener) {
+    return new FollowingStore(originalStore, repointing, opener)
+        .view(FillStore.class, store -> store);
   }
 
   private <T> T view(Class<T> type, Function<FillStore, T> part) {
@@ -64,18 +69,18 @@ final class FollowingStore {
       case "markers" -> adopted.equals(proxy) ? null : markers;
       case "close" -> {
         closed = true;
-        own.close();
+        originalStore.close();
         yield attempt().thenAccept(FillStore::close);
       }
       default ->
           closed || !repointing.hasHappened()
-              ? ReflectionUtils.invokeMethod(method, part.apply(own), args)
-              : follow(part, proxy, method, args);
+              ? ReflectionUtils.invokeMethod(method, part.apply(originalStore), args)
+              : invokeOnFactoryStore(part, proxy, method, args);
     };
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // The future is returned to the proxy's caller.
-  private @Nullable Object follow(
+  private @Nullable Object invokeOnFactoryStore(
       Function<FillStore, ?> part, Object proxy, Method method, Object[] args) throws Throwable {
     if (method.getReturnType() == CompletionStage.class) {
       return open()
@@ -85,16 +90,16 @@ final class FollowingStore {
                       requireNonNull(
                           ReflectionUtils.invokeMethod(method, part.apply(store), args)));
     }
-    FillStore store = attempt().exceptionally(failure -> own).getNow(own);
+    FillStore store = attempt().exceptionally(failure -> originalStore).getNow(originalStore);
     // A synchronous method cannot wait for the new connection. Until then, use its default
     // implementation, or else the old store, which then only supplies clocks and subscriptions.
-    return store.equals(own) && method.isDefault()
+    return store.equals(originalStore) && method.isDefault()
         ? InvocationHandler.invokeDefault(proxy, method, args)
         : ReflectionUtils.invokeMethod(method, part.apply(store), args);
   }
 
   private CompletableFuture<FillStore> attempt() {
-    return requireNonNull(lent.get());
+    return requireNonNull(factoryStore.get());
   }
 
   /** Opens the store on the factory's connections, unless it is already open or opening. */
@@ -102,7 +107,7 @@ final class FollowingStore {
     CompletableFuture<FillStore> last = attempt();
     if (last.isCompletedExceptionally()) {
       CompletableFuture<Boolean> chosen = new CompletableFuture<>();
-      if (lent.compareAndSet(
+      if (factoryStore.compareAndSet(
           last, chosen.thenCompose(go -> opener.get().thenApply(store -> store)))) {
         // Either close() sees this attempt, or this thread sees the closed flag.
         var unused = closed ? chosen.cancel(false) : chosen.complete(true);

@@ -60,7 +60,7 @@ public final class Interception {
           Class<?> parent = requireNonNull(type.getSuperclass());
           return Arrays.stream(type.getDeclaredMethods())
               .filter(method -> !LIFECYCLE.contains(method.getName()))
-              .anyMatch(method -> isIn(parent, method));
+              .anyMatch(method -> hasMethod(parent, method));
         }
       };
 
@@ -79,7 +79,7 @@ public final class Interception {
     return ownCachesOff.getAsBoolean();
   }
 
-  private static boolean isIn(Class<?> type, Method method) {
+  private static boolean hasMethod(Class<?> type, Method method) {
     return ReflectionUtils.findMethod(type, method.getName(), method.getParameterTypes()) != null;
   }
 
@@ -97,7 +97,7 @@ public final class Interception {
 
   @SuppressWarnings("unchecked") // A proxy has the type of its target.
   private <T> T unwrap(T object, Predicate<TargetSource> known) {
-    if (!(object instanceof Advised proxy) || advice(proxy).isPresent()) {
+    if (!(object instanceof Advised proxy) || firstUntrustedAdvice(proxy).isPresent()) {
       return object;
     }
     TargetSource source = proxy.getTargetSource();
@@ -132,7 +132,7 @@ public final class Interception {
   }
 
   /** Returns the class name of the first advice that is not in {@code paddock.trusted-advice}. */
-  private Optional<String> advice(Advised proxy) {
+  private Optional<String> firstUntrustedAdvice(Advised proxy) {
     return Arrays.stream(proxy.getAdvisors())
         .map(Advisor::getAdvice)
         .filter(advice -> !(advice instanceof ExposeInvocationInterceptor))
@@ -158,7 +158,7 @@ public final class Interception {
     }
     String source = proxy.getTargetSource().getClass().getName();
     Class<?> target = proxy.getTargetClass();
-    return advice(proxy)
+    return firstUntrustedAdvice(proxy)
         .orElse(trusted.contains(source) && target != null ? obstacle(target, trusted) : source);
   }
 
@@ -182,23 +182,23 @@ public final class Interception {
    * Returns whether an unwrapped object is plain. If it has untrusted advice, logs one warning with
    * the given consequence.
    */
-  public boolean isPlain(Object object, String loss) {
+  public boolean isPlain(Object object, String consequence) {
     String obstacle = obstacle(object);
     if (obstacle != null
         && object instanceof Advised proxy
-        && !reported.contains(obstacle + loss)
-        && advice(proxy).isPresent()
-        && reported.add(obstacle + loss)) {
-      Logs.of(Interception.class).warn(explain(object, obstacle, loss));
+        && !reported.contains(obstacle + consequence)
+        && firstUntrustedAdvice(proxy).isPresent()
+        && reported.add(obstacle + consequence)) {
+      Logs.of(Interception.class).warn(explain(object, obstacle, consequence));
     }
     return obstacle == null;
   }
 
-  static String explain(Object object, String obstacle, String loss) {
+  static String explain(Object object, String obstacle, String consequence) {
     return "%s intercepts a %s and may route it by tenant, so %s. If it changes no server, database, key or value, add it to paddock.trusted-advice."
         .formatted(
             obstacle,
             object instanceof RedisTemplate ? "RedisTemplate" : "RedisConnectionFactory",
-            loss);
+            consequence);
   }
 }

@@ -88,8 +88,8 @@ final class PaddockConnections {
           uri(
               Objects.requireNonNull(node.getHost(), "host of a cluster's node"),
               port == null ? RedisURI.DEFAULT_REDIS_PORT : port);
-      settings(each, factory, configuration);
-      credentials(
+      applySettings(each, factory, configuration);
+      applyCredentials(
           each,
           configuration,
           clusterConfiguration,
@@ -105,8 +105,8 @@ final class PaddockConnections {
     RedisSentinelConfiguration sentinels = factory.getSentinelConfiguration();
     if (sentinels != null && factory.isRedisSentinelAware()) {
       RedisURI address = LettuceConverters.sentinelConfigurationToRedisURI(sentinels);
-      settings(address, factory, configuration);
-      address.getSentinels().forEach(each -> settings(each, factory, configuration));
+      applySettings(address, factory, configuration);
+      address.getSentinels().forEach(each -> applySettings(each, factory, configuration));
       address.setDatabase(factory.getDatabase());
       configuration
           .getRedisCredentialsProviderFactory()
@@ -124,9 +124,9 @@ final class PaddockConnections {
     }
     RedisStandaloneConfiguration standalone = factory.getStandaloneConfiguration();
     RedisURI address = uri(standalone.getHostName(), standalone.getPort());
-    settings(address, factory, configuration);
+    applySettings(address, factory, configuration);
     address.setDatabase(factory.getDatabase());
-    credentials(
+    applyCredentials(
         address, configuration, standalone, standalone.getUsername(), standalone.getPassword());
     return address;
   }
@@ -135,7 +135,7 @@ final class PaddockConnections {
     return RedisURI.builder().withHost(host).withPort(port).build();
   }
 
-  private static void settings(
+  private static void applySettings(
       RedisURI uri, LettuceConnectionFactory factory, LettuceClientConfiguration configuration) {
     uri.setSsl(configuration.isUseSsl());
     uri.setStartTls(configuration.isStartTls());
@@ -146,7 +146,7 @@ final class PaddockConnections {
     }
   }
 
-  private static void credentials(
+  private static void applyCredentials(
       RedisURI uri,
       LettuceClientConfiguration configuration,
       RedisConfiguration source,

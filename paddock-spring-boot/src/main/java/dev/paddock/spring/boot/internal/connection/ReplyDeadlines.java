@@ -27,20 +27,20 @@ final class ReplyDeadlines {
   /** The deadline of each command. */
   private final Map<CompletableFuture<?>, Long> unanswered = new ConcurrentHashMap<>();
 
-  private final long silenceNanos;
+  private final long timeoutNanos;
 
   private final AtomicBoolean checking = new AtomicBoolean();
 
   ReplyDeadlines(Duration clientTimeout) {
     // Add a second, so that the client's more informative timeout exception comes first.
-    this.silenceNanos =
+    this.timeoutNanos =
         (clientTimeout.isZero() ? Duration.ofMinutes(1) : clientTimeout.plusSeconds(1)).toNanos();
   }
 
   /** Cancels a command if it becomes overdue, and fails it with {@link QueryTimeoutException}. */
   <T extends @Nullable Object> CompletableFuture<T> of(CompletableFuture<T> reply, boolean sweep) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    unanswered.put(reply, System.nanoTime() + silenceNanos + (sweep ? SWEEP_NANOS : 0));
+    unanswered.put(reply, System.nanoTime() + timeoutNanos + (sweep ? SWEEP_NANOS : 0));
     var unused =
         reply.whenComplete(
             (value, failure) -> {

@@ -76,8 +76,8 @@ public final class ForeignCache implements CommitRevocations.Target {
     return shared.store();
   }
 
-  CacheHabits habits() {
-    return shared.habits(adopted);
+  CacheBehavior behavior() {
+    return shared.behavior(adopted);
   }
 
   void suspectOutage() {
@@ -94,7 +94,7 @@ public final class ForeignCache implements CommitRevocations.Target {
    * needs that read even while Redis is unreachable.
    */
   public boolean isFailing() {
-    return habits().isFailing() || (!shared.revoker().isReachable() && limited() == null);
+    return behavior().isFailing() || (!shared.revoker().isReachable() && limited() == null);
   }
 
   public boolean goesThrough() {
@@ -126,7 +126,7 @@ public final class ForeignCache implements CommitRevocations.Target {
     try {
       return ForeignCaches.<Cache.@Nullable ValueWrapper>unobserved(() -> cache.get(key));
     } catch (RuntimeException e) {
-      habits().onFailedRead();
+      behavior().onFailedRead();
       if (e instanceof DataAccessException && FactoryRoute.isOutage(e)) {
         suspectOutage();
       }
@@ -234,7 +234,7 @@ public final class ForeignCache implements CommitRevocations.Target {
       return (prefix() + RawValues.digest(shared.keyText().format(key))).getBytes(US_ASCII);
     } catch (RuntimeException | LinkageError | StackOverflowError e) {
       // The cache may never call the key's toString, which can be recursive in an entity.
-      habits().onKeyWithoutText(key.getClass());
+      behavior().onKeyWithoutText(key.getClass());
       return null;
     }
   }

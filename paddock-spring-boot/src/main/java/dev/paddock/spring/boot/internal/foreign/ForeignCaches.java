@@ -67,9 +67,9 @@ public final class ForeignCaches {
       LeaseRevoker revoker,
       KeyFormat<Object> keyText,
       AnnotatedCaches annotated,
-      Map<Object, CacheHabits> byEngine) {
-    CacheHabits habits(AdoptedCache cache) {
-      return byEngine.computeIfAbsent(cache.engine(), engine -> new CacheHabits(cache.name()));
+      Map<Object, CacheBehavior> byEngine) {
+    CacheBehavior behavior(AdoptedCache cache) {
+      return byEngine.computeIfAbsent(cache.engine(), engine -> new CacheBehavior(cache.name()));
     }
   }
 
@@ -221,7 +221,7 @@ public final class ForeignCaches {
     Shared known = shared.get();
     return known == null
         ? List.of()
-        : known.byEngine.values().stream().map(CacheHabits::name).toList();
+        : known.byEngine.values().stream().map(CacheBehavior::name).toList();
   }
 
   /** Runs a task whose cache calls {@link ForeignProxies} does not intercept. */

@@ -33,7 +33,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
    * The TTL of the signal that a load has ended. It exceeds the longest polling interval, or a
    * waiter could miss it and load again.
    */
-  private static final Duration SIGNAL_TIME = Duration.ofSeconds(2);
+  private static final Duration SIGNAL_TTL = Duration.ofSeconds(2);
 
   /** How long a put may take to become readable, as with an asynchronous client or a replica. */
   private static final long LATE_PUT_MILLIS = 250;
@@ -48,14 +48,14 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
   private final long missMillis = System.currentTimeMillis();
   private final long missNanos = System.nanoTime();
   private boolean signalled;
-  private boolean alone;
+  private boolean loadsUnshared;
 
   ForeignEntry(ForeignCache foreign, Object key, byte[] engineKey, boolean sync) {
     super(
         foreign.adopted().engine(),
         idOf(foreign.store(), engineKey),
         foreign.adopted().options().hasMaxWait(),
-        foreign.habits().seemsLocal() ? Reach.PROCESS : Reach.FLEET);
+        foreign.behavior().seemsLocal() ? Reach.PROCESS : Reach.FLEET);
     this.foreign = foreign;
     this.key = key;
     this.engineKey = engineKey;
@@ -83,7 +83,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     return reach != Reach.FLEET
         || signalled
         || claim.waiting().isDone()
-        || System.nanoTime() - missNanos >= SIGNAL_TIME.toNanos() / 2;
+        || System.nanoTime() - missNanos >= SIGNAL_TTL.toNanos() / 2;
   }
 
   @Override
@@ -100,17 +100,17 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
     Found<Object> found = readAgain();
     // Clocks that disagree cost at most one more wait or one more load.
     boolean outdated =
-        reach == Reach.FLEET && !signalled && CacheHabits.millisOf(signal) <= missMillis;
+        reach == Reach.FLEET && !signalled && CacheBehavior.millisOf(signal) <= missMillis;
     signalled = true;
-    if (found == null && foreign.habits().mayStoreLate(outdated)) {
-      found = awaitLatePut(outdated ? missMillis - CacheHabits.millisOf(signal) : 0);
+    if (found == null && foreign.behavior().mayStoreLate(outdated)) {
+      found = awaitLatePut(outdated ? missMillis - CacheBehavior.millisOf(signal) : 0);
     }
     if (found == null && outdated) {
       return null;
     }
-    boolean remote = foreign.habits().onSignal(signal, found != null);
-    alone = !remote || reach == Reach.PROCESS;
-    reach = alone ? Reach.CALLER : Reach.PROCESS;
+    boolean remote = foreign.behavior().onSignal(signal, found != null);
+    loadsUnshared = !remote || reach == Reach.PROCESS;
+    reach = loadsUnshared ? Reach.CALLER : Reach.PROCESS;
     return found;
   }
 
@@ -130,7 +130,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
       }
       Found<Object> found = readAgain();
       if (found != null || leftNanos <= pauseNanos) {
-        foreign.habits().onLateRead(found != null);
+        foreign.behavior().onLateRead(found != null);
         return found;
       }
     }
@@ -139,7 +139,7 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public CompletableFuture<Grant.Fill> announce(Grant grant) {
-    return grant.fill(foreign.habits().newSignal(), SIGNAL_TIME);
+    return grant.fill(foreign.behavior().newSignal(), SIGNAL_TTL);
   }
 
   @Override
@@ -151,8 +151,8 @@ final class ForeignEntry extends ClaimedEntry implements AppKey.Signals<Object> 
 
   @Override
   public Store open(OpenLoad load) {
-    Store store = alone ? new UnsharedEntry(engine(), true).open(load) : super.open(load);
-    return alone || !storesAtCommit() ? store : put -> store.put(() -> putAtCommit(put));
+    Store store = loadsUnshared ? new UnsharedEntry(engine(), true).open(load) : super.open(load);
+    return loadsUnshared || !storesAtCommit() ? store : put -> store.put(() -> putAtCommit(put));
   }
 
   @Override

@@ -41,7 +41,7 @@ public final class ForeignProxies {
 
   private final Supplier<PaddockProperties> properties;
   private final Map<Cache, Cache> proxies = new WeakIdentityMap<>();
-  private final Set<Class<?>> refused = ConcurrentHashMap.newKeySet();
+  private final Set<Class<?>> unproxyableClasses = ConcurrentHashMap.newKeySet();
 
   public ForeignProxies(
       Supplier<@Nullable ForeignCaches> caches, Supplier<PaddockProperties> properties) {
@@ -106,12 +106,12 @@ public final class ForeignProxies {
   @SuppressWarnings("unchecked") // The proxy has all types of its target.
   private <T> T proxy(T target, MethodInterceptor advice) {
     Class<?> type = AopUtils.getTargetClass(target);
-    if (refused.contains(type)) {
+    if (unproxyableClasses.contains(type)) {
       return target;
     }
     String obstacle = null;
     try {
-      obstacle = obstacle(type);
+      obstacle = whyNotProxyable(type);
       if (obstacle == null) {
         ProxyFactory factory = new ProxyFactory(target);
         factory.setProxyTargetClass(true);
@@ -124,7 +124,7 @@ public final class ForeignProxies {
     } catch (RuntimeException | LinkageError | IllegalAccessException e) {
       Logs.of(ForeignCaches.class).debug("Cannot subclass " + type.getName(), e);
     }
-    if (refused.add(type)) {
+    if (unproxyableClasses.add(type)) {
       Logs.of(ForeignCaches.class)
           .warn(
               type.getName()
@@ -140,7 +140,7 @@ public final class ForeignProxies {
    * Returns why a class cannot be proxied safely, or null. Final methods and direct field access
    * would use the proxy's copy of a field instead of the target's.
    */
-  private static @Nullable String obstacle(Class<?> type) {
+  private static @Nullable String whyNotProxyable(Class<?> type) {
     for (Method method : ReflectionUtils.getAllDeclaredMethods(type)) {
       if (Modifier.isFinal(method.getModifiers()) && isExposed(method)) {
         return "its method " + method.getName() + " is final";

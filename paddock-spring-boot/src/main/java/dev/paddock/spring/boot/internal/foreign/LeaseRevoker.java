@@ -33,7 +33,7 @@ final class LeaseRevoker extends KeyDeleter {
 
   private final String timeoutAdvice;
   private final AtomicBoolean probing = new AtomicBoolean();
-  private volatile boolean suspected;
+  private volatile boolean outageSuspected;
   private volatile long nextProbeNanos = System.nanoTime();
   private volatile long nextWarningNanos = System.nanoTime();
 
@@ -43,14 +43,14 @@ final class LeaseRevoker extends KeyDeleter {
   }
 
   boolean isReachable() {
-    if (suspected && System.nanoTime() - nextProbeNanos >= 0) {
+    if (outageSuspected && System.nanoTime() - nextProbeNanos >= 0) {
       probe();
     }
-    return !suspected;
+    return !outageSuspected;
   }
 
   void suspectOutage() {
-    suspected = true;
+    outageSuspected = true;
     long now = System.nanoTime();
     if (now - nextWarningNanos >= 0) {
       nextWarningNanos = now + WARNING_NANOS;
@@ -68,7 +68,7 @@ final class LeaseRevoker extends KeyDeleter {
       super.revoke(List.of(PROBE))
           .whenComplete(
               (answer, failure) -> {
-                suspected = failure != null;
+                outageSuspected = failure != null;
                 nextProbeNanos = System.nanoTime() + (failure == null ? 0 : PROBE_NANOS);
                 probing.set(false);
               });

@@ -29,7 +29,7 @@ import org.springframework.util.ClassUtils;
 /** Records the value types and the cacheable methods of each cache. Thread-safe. */
 public final class CacheMethods {
   private final Map<String, ValueTypes> types = new ConcurrentHashMap<>();
-  private final Map<String, Set<String>> fillers = new ConcurrentHashMap<>();
+  private final Map<String, Set<String>> cacheableMethods = new ConcurrentHashMap<>();
 
   public ValueTypes types(String cache) {
     return types.computeIfAbsent(cache, ValueTypes::new);
@@ -46,13 +46,13 @@ public final class CacheMethods {
   }
 
   /** Returns whether the method with this qualified name is cacheable in this cache. */
-  boolean fills(String cache, String method) {
-    return fillers.getOrDefault(cache, Set.of()).contains(method);
+  boolean isCacheableIn(String cache, String method) {
+    return cacheableMethods.getOrDefault(cache, Set.of()).contains(method);
   }
 
   /** Names the cacheable methods of a cache, for messages. */
-  String describeFillers(String cache) {
-    Set<String> names = new TreeSet<>(fillers.getOrDefault(cache, Set.of()));
+  String describeMethods(String cache) {
+    Set<String> names = new TreeSet<>(cacheableMethods.getOrDefault(cache, Set.of()));
     return names.isEmpty() ? "its loaders" : String.join(", ", names);
   }
 
@@ -69,16 +69,17 @@ public final class CacheMethods {
           types(cache).declare(type, name);
         }
         if (cacheable) {
-          fillers(cache).add(name);
+          cacheableMethods(cache).add(name);
           // A transaction is named after the class that declares the annotation or is proxied.
-          fillers(cache).add(method.getDeclaringClass().getName() + "." + method.getName());
+          cacheableMethods(cache)
+              .add(method.getDeclaringClass().getName() + "." + method.getName());
         }
       }
     }
   }
 
-  private Set<String> fillers(String cache) {
-    return fillers.computeIfAbsent(cache, c -> ConcurrentHashMap.newKeySet());
+  private Set<String> cacheableMethods(String cache) {
+    return cacheableMethods.computeIfAbsent(cache, c -> ConcurrentHashMap.newKeySet());
   }
 
   /**
@@ -89,7 +90,7 @@ public final class CacheMethods {
     Type declared =
         GenericTypeResolver.resolveType(
             KotlinDetector.isSuspendingFunction(method)
-                ? suspended(method)
+                ? suspendResultType(method)
                 : method.getGenericReturnType(),
             target);
     Class<?> raw = ResolvableType.forType(declared).toClass();
@@ -123,7 +124,7 @@ public final class CacheMethods {
   }
 
   /** Returns a suspend function's result type, from its {@code Continuation} parameter. */
-  private static Type suspended(Method method) {
+  private static Type suspendResultType(Method method) {
     Type[] parameters = method.getGenericParameterTypes();
     Type result = argument(parameters[parameters.length - 1], Object.class);
     return result instanceof WildcardType wildcard && wildcard.getLowerBounds().length == 1

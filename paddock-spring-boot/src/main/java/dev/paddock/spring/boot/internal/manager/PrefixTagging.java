@@ -45,10 +45,10 @@ final class PrefixTagging implements InvocationHandler {
     if (method.getName().equals("equals")) {
       return proxy == args[0];
     } else if (last > 0 && args[last] instanceof CallOptions<?, ?> options) {
-      args[last] = tagged(args[0], (CallOptions<Object, Object>) options);
+      args[last] = withPrefixTag(args[0], (CallOptions<Object, Object>) options);
     } else if (method.getName().equals("refresh") && args.length == 2) {
       return target.refresh(
-          args[0], (Loader<Object, Object>) args[1], tagged(args[0], target.options()));
+          args[0], (Loader<Object, Object>) args[1], withPrefixTag(args[0], target.options()));
     } else if (method.isDefault()) {
       // The default method calls the overload that takes options, which is tagged above.
       return InvocationHandler.invokeDefault(proxy, method, args);
@@ -60,7 +60,8 @@ final class PrefixTagging implements InvocationHandler {
     }
   }
 
-  private CallOptions<Object, Object> tagged(Object key, CallOptions<Object, Object> options) {
+  private CallOptions<Object, Object> withPrefixTag(
+      Object key, CallOptions<Object, Object> options) {
     String tag = keys.tagOf(key);
     return tag == null
         ? options

@@ -24,7 +24,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
   private final RedisCacheSettings settings;
   private final CacheWarnings warnings;
 
-  private record Bound(@Nullable String prefix, Object key) {}
+  private record BoundKey(@Nullable String prefix, Object key) {}
 
   PrefixedKeys(RedisCacheSettings settings) {
     this.settings = settings;
@@ -33,7 +33,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   /** Binds a key to the calling thread's prefix, for use later or on another thread. */
   Object bind(Object key) {
-    return settings.computesPrefix() ? new Bound(settings.computedPrefix(), key) : key;
+    return settings.computesPrefix() ? new BoundKey(settings.computedPrefix(), key) : key;
   }
 
   /** Returns the tag of the calling thread's prefix, or null if it has none. */
@@ -42,7 +42,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
   }
 
   @Nullable String tagOf(Object key) {
-    return key instanceof Bound bound ? tag(bound.prefix) : currentTag();
+    return key instanceof BoundKey bound ? tag(bound.prefix) : currentTag();
   }
 
   /** Hashes a prefix, which may be too long for a tag. A collision only clears extra values. */
@@ -52,7 +52,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   @Override
   public byte[] format(Object key) {
-    if (key instanceof Bound bound) {
+    if (key instanceof BoundKey bound) {
       return format(bound.prefix, bound.key);
     }
     // The actuator passes keys as they are stored.
@@ -70,7 +70,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
 
   private byte[] text(Object key) {
     try {
-      return SpringKeys.INSTANCE.format(converted(key));
+      return SpringKeys.INSTANCE.format(convert(key));
     } catch (IllegalArgumentException e) {
       if (!(key instanceof SimpleKey)) {
         throw e;
@@ -81,7 +81,7 @@ final class PrefixedKeys implements KeyFormat<Object> {
     }
   }
 
-  private Object converted(Object key) {
+  private Object convert(Object key) {
     Class<?> type = key.getClass();
     // JDK types and records have a format of their own, under which values are already stored.
     if (type.getClassLoader() == null || key instanceof SimpleKey || key instanceof Record) {

@@ -110,7 +110,7 @@ public final class SpringCache implements Cache, NativeCaching {
   @Override
   public @Nullable ValueWrapper get(Object key) {
     Object bound = bind(key);
-    ValueWrapper found = isTouched(bound) ? null : look(bound);
+    ValueWrapper found = hasDeferredWrite(bound) ? null : readFresh(bound);
     // Do not count the interceptor's own reads, because a protected load follows them.
     if (found == null && cache.isEnabled() && Caller.Source.CURRENT.get() == null) {
       Coordinator.of(cache).unprotectedLoads().onMiss(identity(bound).hashCode());
@@ -148,7 +148,7 @@ public final class SpringCache implements Cache, NativeCaching {
         return (T) found.get();
       }
       reads.warnNotStored();
-      return loadAlone(key, valueLoader);
+      return loadUnshared(key, valueLoader);
     }
     if (OpenLoad.goesThrough(cache)) {
       ValueWrapper found = get(key);
@@ -173,7 +173,7 @@ public final class SpringCache implements Cache, NativeCaching {
       }
       return (T) result(load, answer);
     } catch (RecursiveLoadException e) {
-      return loadAlone(key, valueLoader);
+      return loadUnshared(key, valueLoader);
     } catch (LoadFailedException e) {
       throw new ValueRetrievalException(key, valueLoader, causeOf(e));
     } catch (FillTimeoutException | TooManyLoadsException e) {
@@ -237,17 +237,17 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   private @Nullable Object result(CacheLoad load, @Nullable Object answer) {
-    return load.resultOf(answer, this::isolated);
+    return load.resultOf(answer, this::copyIfShared);
   }
 
   /** Copies a value that other callers may hold too, through a shared load or a near cache. */
-  private @Nullable Object isolated(@Nullable Object value) {
+  private @Nullable Object copyIfShared(@Nullable Object value) {
     return value != null && (cache.configuration().nearMaximum() > 0 || types.isSnapshot(value))
         ? types.copy(value)
         : value;
   }
 
-  private <T> @Nullable T loadAlone(Object key, Callable<T> valueLoader) {
+  private <T> @Nullable T loadUnshared(Object key, Callable<T> valueLoader) {
     try {
       return UnsharedEntry.<@Nullable T>call(cache, () -> callLoader(key, valueLoader));
     } catch (FillTimeoutException | TooManyLoadsException | PaddockInterruptedException e) {
@@ -270,35 +270,35 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /** Reads a key. A stale value counts as a miss, because there is no loader to refresh it. */
-  private @Nullable ValueWrapper look(Object key) {
+  private @Nullable ValueWrapper readFresh(Object key) {
     OutboxDeliveries.await();
     try {
-      return wrapped(cache.lookup(key));
+      return toWrapper(cache.lookup(key));
     } catch (StoreException e) {
       return null;
     }
   }
 
-  private @Nullable ValueWrapper wrapped(Lookup<Object> found) {
+  private @Nullable ValueWrapper toWrapper(Lookup<Object> found) {
     return found.isMissing() || found.stale()
         ? null
-        : new SimpleValueWrapper(isolated(found.value()));
+        : new SimpleValueWrapper(copyIfShared(found.value()));
   }
 
   @Override
   public @Nullable CompletableFuture<?> retrieve(Object key) {
     Object bound = bind(key);
-    return isTouched(bound) ? null : lookAsync(bound);
+    return hasDeferredWrite(bound) ? null : readFreshAsync(bound);
   }
 
-  private CompletableFuture<@Nullable ValueWrapper> lookAsync(Object bound) {
+  private CompletableFuture<@Nullable ValueWrapper> readFreshAsync(Object bound) {
     OutboxDeliveries.await();
     return cache
         .lookupAsync(bound)
         .handle(
             (found, failure) -> {
               if (failure == null) {
-                return wrapped(found);
+                return toWrapper(found);
               }
               if (Completions.unwrap(failure) instanceof StoreException) {
                 return null;
@@ -336,8 +336,8 @@ public final class SpringCache implements Cache, NativeCaching {
     reads.warnNotStored();
     return valueLoader ->
         CacheTransaction.isActive()
-            ? UnsharedEntry.call(cache, () -> started(valueLoader))
-            : UnsharedEntry.start(cache, () -> started(valueLoader));
+            ? UnsharedEntry.call(cache, () -> startLoader(valueLoader))
+            : UnsharedEntry.start(cache, () -> startLoader(valueLoader));
   }
 
   private CompletableFuture<Object> load(
@@ -347,7 +347,7 @@ public final class SpringCache implements Cache, NativeCaching {
       Claimant claimant) {
     AsyncLoader<Object, Object> loader =
         (k, context) ->
-            started(valueLoader)
+            startLoader(valueLoader)
                 .exceptionallyCompose(
                     failure ->
                         Completions.unwrap(failure) instanceof UnstoredResult vetoed
@@ -367,7 +367,7 @@ public final class SpringCache implements Cache, NativeCaching {
             }
           });
     } catch (RecursiveLoadException e) {
-      return started(valueLoader);
+      return startLoader(valueLoader);
     } catch (RuntimeException e) {
       result.completeExceptionally(e);
     }
@@ -403,7 +403,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * Calls the loader, and turns an exception into a failed future. It removes Spring's wrapper,
    * which Spring would not unwrap inside a future.
    */
-  private static <T> CompletableFuture<T> started(Supplier<CompletableFuture<T>> valueLoader) {
+  private static <T> CompletableFuture<T> startLoader(Supplier<CompletableFuture<T>> valueLoader) {
     try {
       return valueLoader.get();
     } catch (ThrowableWrapper e) {
@@ -441,13 +441,13 @@ public final class SpringCache implements Cache, NativeCaching {
     Duration ttl = timeToLive(key, plain);
     if (WriteIntent.current() == WriteIntent.UPDATE) {
       outbox().record(rows -> rows.invalidate(cache, bound));
-      noteRow(key);
+      markOutboxRow(key);
     } else if (WriteIntent.current() == WriteIntent.OTHER && cache.isEnabled()) {
       Coordinator.of(cache).unprotectedLoads().onPut(identity(bound).hashCode());
     }
     ValueCheck check = outbox().checkOfPut(cache.name(), cache, bound);
     AtomicBoolean undone = new AtomicBoolean();
-    if (!defers()) {
+    if (!defersWrites()) {
       outbox()
           .onRollback(
               () -> {
@@ -456,7 +456,7 @@ public final class SpringCache implements Cache, NativeCaching {
               });
       store(bound, plain, ttl, check);
     }
-    if (defers() || (WriteIntent.current() != WriteIntent.FILL && isChanged(bound))) {
+    if (defersWrites() || (WriteIntent.current() != WriteIntent.FILL && isChanged(bound))) {
       CacheTransaction.begin()
           .afterCommit(
               scope(),
@@ -478,7 +478,7 @@ public final class SpringCache implements Cache, NativeCaching {
    * row removes the transaction's later puts, so those are repeated after the commit. A further
    * change of the key replaces that repeated put.
    */
-  private void noteRow(@Nullable Object key) {
+  private void markOutboxRow(@Nullable Object key) {
     if (!policy.transactionAware
         && !OutboxRecorder.NONE.equals(outbox())
         && CacheTransaction.isActive()) {
@@ -543,15 +543,15 @@ public final class SpringCache implements Cache, NativeCaching {
     if (stored.get()) {
       outbox().onRollback(() -> invalidateInBackground(bound));
     }
-    return stored.get() ? null : new SimpleValueWrapper(isolated(found));
+    return stored.get() ? null : new SimpleValueWrapper(copyIfShared(found));
   }
 
   @Override
   public void evict(Object key) {
-    if (onlyRecords(key)) {
+    if (recordInOutbox(key)) {
       return;
     }
-    if (defers()) {
+    if (defersWrites()) {
       evictAfterCommit(key);
     } else {
       cache.invalidate(bind(key));
@@ -576,11 +576,11 @@ public final class SpringCache implements Cache, NativeCaching {
   /** Evicts now and again after the commit, since others may load the old value in between. */
   @Override
   public boolean evictIfPresent(Object key) {
-    if (onlyRecords(key)) {
+    if (recordInOutbox(key)) {
       return false;
     }
-    boolean present = look(bind(key)) != null;
-    if (defers()) {
+    boolean present = readFresh(bind(key)) != null;
+    if (defersWrites()) {
       evictAfterCommit(key);
     } else if (!CacheTransaction.mayWrite()) {
       new KeyRevocation(cache, bind(key)).schedule();
@@ -591,10 +591,10 @@ public final class SpringCache implements Cache, NativeCaching {
 
   @Override
   public void clear() {
-    if (onlyRecords(null)) {
+    if (recordInOutbox(null)) {
       return;
     }
-    if (defers()) {
+    if (defersWrites()) {
       clearAfterCommit();
     } else {
       clearNow(policy.prefixTag.get());
@@ -632,10 +632,10 @@ public final class SpringCache implements Cache, NativeCaching {
   /** Clears immediately, and again after the commit, like {@link #evictIfPresent}. */
   @Override
   public boolean invalidate() {
-    if (onlyRecords(null)) {
+    if (recordInOutbox(null)) {
       return false;
     }
-    if (defers()) {
+    if (defersWrites()) {
       clearAfterCommit();
     }
     clearNow(policy.prefixTag.get());
@@ -644,7 +644,7 @@ public final class SpringCache implements Cache, NativeCaching {
   }
 
   /** Adds an eviction or clear to the outbox. Returns true if the caller must not evict yet. */
-  private boolean onlyRecords(@Nullable Object key) {
+  private boolean recordInOutbox(@Nullable Object key) {
     outbox()
         .recordEviction(
             cache.name(),
@@ -663,16 +663,16 @@ public final class SpringCache implements Cache, NativeCaching {
     if (WriteIntent.current() == WriteIntent.RECORD) {
       return true;
     }
-    noteRow(key);
+    markOutboxRow(key);
     return false;
   }
 
-  private boolean defers() {
+  private boolean defersWrites() {
     return policy.transactionAware && CacheTransaction.isActive();
   }
 
   /** Returns whether the calling thread's transaction has a deferred write of this key. */
-  private boolean isTouched(Object key) {
+  private boolean hasDeferredWrite(Object key) {
     return policy.transactionAware && isChanged(key);
   }
 

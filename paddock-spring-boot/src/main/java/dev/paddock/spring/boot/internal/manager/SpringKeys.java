@@ -40,7 +40,7 @@ import org.springframework.util.ReflectionUtils;
 public final class SpringKeys implements KeyFormat<Object> {
   public static final SpringKeys INSTANCE = new SpringKeys();
 
-  private static final ClassValue<Boolean> HAS_TEXT =
+  private static final ClassValue<Boolean> OVERRIDES_TO_STRING =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -53,12 +53,12 @@ public final class SpringKeys implements KeyFormat<Object> {
   @Override
   public byte[] format(Object key) {
     if (isCompound(key)) {
-      return KeyFormats.utf8(compound(key));
+      return KeyFormats.utf8(formatCompound(key));
     }
     if (key instanceof byte[] bytes) {
       return bytes.clone();
     }
-    String text = single(key);
+    String text = formatSimple(key);
     if (!text.isEmpty() && (text.charAt(0) == '(' || text.charAt(0) == '\\')) {
       text = "\\" + text;
     }
@@ -77,7 +77,7 @@ public final class SpringKeys implements KeyFormat<Object> {
         || (key.getClass().isArray() && !(key instanceof byte[]));
   }
 
-  private static String compound(Object key) {
+  private static String formatCompound(Object key) {
     if (key instanceof SimpleKey simple) {
       return join("", parametersOf(simple));
     }
@@ -85,10 +85,10 @@ public final class SpringKeys implements KeyFormat<Object> {
       return join("\\list", list.toArray());
     }
     if (key instanceof Set<?> set) {
-      return sorted("\\set", set.stream().map(SpringKeys::part));
+      return joinSorted("\\set", set.stream().map(SpringKeys::part));
     }
     if (key instanceof Map<?, ?> map) {
-      return sorted(
+      return joinSorted(
           "\\map", map.entrySet().stream().map(e -> part(e.getKey()) + "," + part(e.getValue())));
     }
     if (key instanceof Record) {
@@ -115,7 +115,7 @@ public final class SpringKeys implements KeyFormat<Object> {
   }
 
   /** Sorts the parts, because equal sets and maps may iterate in different orders. */
-  private static String sorted(String name, Stream<String> parts) {
+  private static String joinSorted(String name, Stream<String> parts) {
     return parts.sorted().collect(Collectors.joining(",", name + "(", ")"));
   }
 
@@ -123,10 +123,10 @@ public final class SpringKeys implements KeyFormat<Object> {
     if (part == null) {
       return "\\0";
     }
-    return isCompound(part) ? compound(part) : escaped(single(part));
+    return isCompound(part) ? formatCompound(part) : escape(formatSimple(part));
   }
 
-  private static String escaped(String part) {
+  private static String escape(String part) {
     if (part.isEmpty()) {
       // A list with an empty text in it is not an empty list.
       return "\\e";
@@ -142,7 +142,7 @@ public final class SpringKeys implements KeyFormat<Object> {
     return text.toString();
   }
 
-  private static String single(Object key) {
+  private static String formatSimple(Object key) {
     // Only Date itself, because some of its java.sql subclasses do not support toInstant.
     if (key.getClass() == Date.class) {
       return ((Date) key).toInstant().toString();
@@ -157,23 +157,23 @@ public final class SpringKeys implements KeyFormat<Object> {
       return HexFormat.of().formatHex(bytes);
     }
     if (key instanceof Optional<?> optional) {
-      return optional.map(SpringKeys::single).orElse("");
+      return optional.map(SpringKeys::formatSimple).orElse("");
     }
     if (key instanceof Enum<?> constant) {
       return constant.name();
     }
     if (isCompound(key)) {
-      return compound(key);
+      return formatCompound(key);
     }
     // RedisCacheManager identifies a value object by its toString too.
-    return HAS_TEXT.get(key.getClass()) ? key.toString() : byFields(key);
+    return OVERRIDES_TO_STRING.get(key.getClass()) ? key.toString() : formatFields(key);
   }
 
-  private static String byFields(Object key) {
+  private static String formatFields(Object key) {
     String reason = "it has no fields";
     if (key.getClass() != Object.class) {
       try {
-        return compound(TreeWriter.write(key, type -> {}));
+        return formatCompound(TreeWriter.write(key, type -> {}));
       } catch (UnsupportedValueException e) {
         reason = e.getMessage();
       }

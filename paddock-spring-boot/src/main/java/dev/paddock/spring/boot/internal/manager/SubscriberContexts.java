@@ -45,10 +45,10 @@ public final class SubscriberContexts implements MethodInterceptor {
   public @Nullable Object invoke(MethodInvocation call) throws Throwable {
     Class<?> returned = call.getMethod().getReturnType();
     if (returned != Mono.class && returned != Flux.class) {
-      return with(null, caching, call);
+      return invokeWith(null, caching, call);
     }
     CompletableFuture<ContextView> subscribed = new CompletableFuture<>();
-    Object result = with(subscribed, caching, new InContext(call, subscribed));
+    Object result = invokeWith(subscribed, caching, new ContextInvocation(call, subscribed));
     if (subscribed.getNumberOfDependents() == 0) {
       // Spring has asked for no load: it calls the method itself, for each subscriber.
       return result;
@@ -65,7 +65,7 @@ public final class SubscriberContexts implements MethodInterceptor {
    * Runs a call with its own subscription future, so that a nested cacheable method never waits for
    * the outer method's subscriber.
    */
-  private static @Nullable Object with(
+  private static @Nullable Object invokeWith(
       @Nullable CompletableFuture<?> subscribed, MethodInterceptor next, MethodInvocation call)
       throws Throwable {
     CompletableFuture<?> outer = SUBSCRIBED.get();
@@ -85,11 +85,11 @@ public final class SubscriberContexts implements MethodInterceptor {
     return publisher instanceof Flux<?> flux ? flux.contextWrite(change) : publisher;
   }
 
-  private record InContext(MethodInvocation call, CompletableFuture<ContextView> subscribed)
+  private record ContextInvocation(MethodInvocation call, CompletableFuture<ContextView> subscribed)
       implements MethodInvocation {
     @Override
     public @Nullable Object proceed() throws Throwable {
-      Object publisher = with(null, MethodInvocation::proceed, call);
+      Object publisher = invokeWith(null, MethodInvocation::proceed, call);
       return subscribed.isDone()
           ? onSubscribe(publisher, own -> own.isEmpty() ? Context.of(subscribed.join()) : own)
           : publisher;

@@ -51,7 +51,7 @@ final class TransactionalReads {
     warnings.once(
         transaction,
         "results of "
-            + methods.describeFillers(cache)
+            + methods.describeMethods(cache)
             + " are not stored or protected inside transaction "
             + transaction
             + ", because they may contain uncommitted or outdated data. Make the transaction"
@@ -71,7 +71,7 @@ final class TransactionalReads {
       return false;
     }
     String name = TransactionSynchronizationManager.getCurrentTransactionName();
-    if (name != null && methods.fills(cache, name)) {
+    if (name != null && methods.isCacheableIn(cache, name)) {
       return true;
     }
     return TransactionSynchronizationManager.isCurrentTransactionReadOnly() && readsCommitted();
@@ -100,7 +100,7 @@ final class TransactionalReads {
   /** Isolates the JDBC calls, so that the outer class loads without Spring JDBC. */
   private static final class Databases {
     /** Caches whether each data source's default isolation level is READ COMMITTED. */
-    private static final Map<Object, Boolean> KNOWN =
+    private static final Map<Object, Boolean> READ_COMMITTED_BY_SOURCE =
         Collections.synchronizedMap(new WeakHashMap<>());
 
     private Databases() {}
@@ -110,13 +110,13 @@ final class TransactionalReads {
       for (Map.Entry<Object, Object> resource :
           TransactionSynchronizationManager.getResourceMap().entrySet()) {
         if (resource.getValue() instanceof ConnectionHolder holder) {
-          Boolean known = KNOWN.get(resource.getKey());
+          Boolean known = READ_COMMITTED_BY_SOURCE.get(resource.getKey());
           if (known == null) {
             known = readsCommitted(holder);
             if (known == null) {
               return false;
             }
-            KNOWN.put(resource.getKey(), known);
+            READ_COMMITTED_BY_SOURCE.put(resource.getKey(), known);
           }
           if (!known) {
             return false;

@@ -54,7 +54,7 @@ final class TypeNames {
   static Type parse(String text, ClassLoader loader) {
     Parser parser = new Parser(text, loader);
     ResolvableType type = parser.type();
-    if (parser.at < text.length()) {
+    if (parser.position < text.length()) {
       throw parser.malformed();
     }
     return type.getType();
@@ -63,7 +63,7 @@ final class TypeNames {
   private static final class Parser {
     private final String text;
     private final ClassLoader loader;
-    private int at;
+    private int position;
 
     Parser(String text, ClassLoader loader) {
       this.text = text;
@@ -71,21 +71,21 @@ final class TypeNames {
     }
 
     ResolvableType type() {
-      int from = at;
-      while (at < text.length() && "<>,".indexOf(text.charAt(at)) < 0) {
-        at++;
+      int from = position;
+      while (position < text.length() && "<>,".indexOf(text.charAt(position)) < 0) {
+        position++;
       }
-      Class<?> raw = load(text.substring(from, at).trim());
+      Class<?> raw = load(text.substring(from, position).trim());
       List<ResolvableType> arguments = new ArrayList<>();
-      if (at < text.length() && text.charAt(at) == '<') {
+      if (position < text.length() && text.charAt(position) == '<') {
         do {
-          at++;
+          position++;
           arguments.add(type());
-        } while (at < text.length() && text.charAt(at) == ',');
-        if (at == text.length() || text.charAt(at) != '>') {
+        } while (position < text.length() && text.charAt(position) == ',');
+        if (position == text.length() || text.charAt(position) != '>') {
           throw malformed();
         }
-        at++;
+        position++;
       }
       if (arguments.size() != raw.getTypeParameters().length) {
         throw new IllegalArgumentException(

@@ -85,8 +85,8 @@ public final class ValueTypes implements Codec<Object> {
 
   private static final int NAME_MAX = 2_000;
 
-  private final Map<String, Form> forms = new ConcurrentSkipListMap<>();
-  private final Form fields = new Form("#fields", List.class);
+  private final Map<String, Encoding> encodings = new ConcurrentSkipListMap<>();
+  private final Encoding fields = new Encoding("#fields", List.class);
   private final AllowedClasses classes = new AllowedClasses();
   private final Set<Object> snapshots =
       Collections.newSetFromMap(
@@ -101,7 +101,7 @@ public final class ValueTypes implements Codec<Object> {
 
   ValueTypes(String cache) {
     this.warnings = new CacheWarnings(cache);
-    BASIC.forEach(this::form);
+    BASIC.forEach(this::encoding);
   }
 
   /** Must be called before the cache is used. */
@@ -115,28 +115,30 @@ public final class ValueTypes implements Codec<Object> {
   public void declare(Type type, String source) {
     classes.declare(type);
     if (TypeNames.isClosed(type)) {
-      form(type).sources.add(source);
+      encoding(type).sources.add(source);
     }
   }
 
   /** Allows a class that a caller names when it uses the cache directly. */
   void expect(Class<?> type) {
     if (type != Object.class && type.getTypeParameters().length == 0) {
-      form(type);
+      encoding(type);
     }
     if (!Collection.class.isAssignableFrom(type) && !Map.class.isAssignableFrom(type)) {
       classes.allow(type);
     }
   }
 
-  private Form form(Type type) {
-    return forms.computeIfAbsent(TypeNames.of(type), name -> new Form(name, type));
+  private Encoding encoding(Type type) {
+    return encodings.computeIfAbsent(TypeNames.of(type), name -> new Encoding(name, type));
   }
 
   /** Creates the codecs of the declared types, so that the first call does not have to. */
   void check() {
     if (codecs != null) {
-      forms.values().stream().filter(form -> !form.sources.isEmpty()).forEach(Form::isUsable);
+      encodings.values().stream()
+          .filter(encoding -> !encoding.sources.isEmpty())
+          .forEach(Encoding::isUsable);
     }
   }
 
@@ -148,7 +150,7 @@ public final class ValueTypes implements Codec<Object> {
   /** Returns an exact, independent copy, or warns and returns null if the value can't be stored. */
   @Nullable Object snapshot(Object value) {
     try {
-      Object copy = usesJson() ? restored(value, tree(value)) : decode(encodeExactly(value));
+      Object copy = usesJson() ? verifiedCopy(value, tree(value)) : decode(encodeExactly(value));
       snapshots.add(copy);
       return copy;
     } catch (RuntimeException | LinkageError e) {
@@ -197,14 +199,14 @@ public final class ValueTypes implements Codec<Object> {
     }
     List<?> tree = tree(value);
     // Jackson calls getters, which must not touch the caller's object.
-    Object copy = restored(value, tree);
-    for (Form form : formsOf(value)) {
+    Object copy = verifiedCopy(value, tree);
+    for (Encoding encoding : encodingsFor(value)) {
       // Other instances know only the declared and basic names.
-      if (!form.sources.isEmpty() || BASIC.contains(form.raw)) {
+      if (!encoding.sources.isEmpty() || BASIC.contains(encoding.raw)) {
         byte[] payload =
             TreeWriter.hasReferences(tree)
                 ? null
-                : form.tryEncode(copy, back -> tree.equals(tree(back)));
+                : encoding.tryEncode(copy, back -> tree.equals(tree(back)));
         if (payload != null && hasAllFields(payload, tree)) {
           return payload;
         }
@@ -225,11 +227,11 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   private byte[] encodeWithCustomCodec(Object value) {
-    if (formsOf(value).isEmpty()) {
+    if (encodingsFor(value).isEmpty()) {
       expect(value.getClass());
     }
-    for (Form form : formsOf(value)) {
-      byte[] payload = form.tryEncode(value, back -> isRestoredByCustomCodec(value, back));
+    for (Encoding encoding : encodingsFor(value)) {
+      byte[] payload = encoding.tryEncode(value, back -> isRestoredByCustomCodec(value, back));
       if (payload != null) {
         return payload;
       }
@@ -250,7 +252,7 @@ public final class ValueTypes implements Codec<Object> {
     return TreeWriter.write(value, classes::allow);
   }
 
-  private Object restored(Object value, List<?> tree) {
+  private Object verifiedCopy(Object value, List<?> tree) {
     Object copy = TreeReader.read(tree, classes);
     if (!TreeWriter.sameContent(value, copy)) {
       throw new UnsupportedValueException("it changes when it is read back");
@@ -259,10 +261,10 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   /** Returns the typed forms that may hold a value, those of its exact class first. */
-  private List<Form> formsOf(Object value) {
-    return forms.values().stream()
-        .filter(form -> form.raw.isInstance(value))
-        .sorted(Comparator.comparing(form -> form.raw != value.getClass()))
+  private List<Encoding> encodingsFor(Object value) {
+    return encodings.values().stream()
+        .filter(encoding -> encoding.raw.isInstance(value))
+        .sorted(Comparator.comparing(encoding -> encoding.raw != value.getClass()))
         .toList();
   }
 
@@ -277,8 +279,8 @@ public final class ValueTypes implements Codec<Object> {
             ? cause.getMessage()
             : "copying it throws " + cause.getClass().getName();
     String sources =
-        formsOf(value).stream()
-            .flatMap(form -> form.sources.stream())
+        encodingsFor(value).stream()
+            .flatMap(encoding -> encoding.sources.stream())
             .sorted()
             .collect(Collectors.joining(", "));
     warnings.once(
@@ -315,12 +317,12 @@ public final class ValueTypes implements Codec<Object> {
     if (name.equals(fields.name) && usesJson()) {
       return decodeFields(body);
     }
-    Form form = forms.get(name);
-    if (form == null) {
+    Encoding encoding = encodings.get(name);
+    if (encoding == null) {
       // The message omits the name, because stored data is untrusted.
       throw new CodecException("the payload is of a type that this cache does not hold", null);
     }
-    return form.codec().decode(body);
+    return encoding.codec().decode(body);
   }
 
   private Object decodeFields(byte[] body) {
@@ -337,14 +339,14 @@ public final class ValueTypes implements Codec<Object> {
   }
 
   /** One way to encode values: the name that starts a payload, and the codec for the rest. */
-  private final class Form {
+  private final class Encoding {
     private final String name;
     private final Type type;
     private final Class<?> raw;
     private final Set<String> sources = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Codec<Object> codec;
 
-    Form(String name, Type type) {
+    Encoding(String name, Type type) {
       this.name = name;
       this.type = type;
       this.raw = ResolvableType.forType(type).toClass();

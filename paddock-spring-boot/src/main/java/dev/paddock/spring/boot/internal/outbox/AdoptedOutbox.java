@@ -24,16 +24,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Records the writes of adopted caches in the outbox, and turns outdated puts into evictions. */
-record AdoptedOutbox(OutboxRecorder recorder, HeldPuts held) implements WriteDecorator {
+record AdoptedOutbox(OutboxRecorder recorder, DelayedPuts held) implements WriteDecorator {
   AdoptedOutbox(OutboxRecorder recorder) {
-    this(recorder, new HeldPuts());
+    this(recorder, new DelayedPuts());
   }
 
   @Override
   public void beforeEviction(AdoptedWrites writes, KeyRange range) {
     OutboxRows transaction = OutboxRows.current();
     Refill refill = transaction == null ? null : transaction.repeatsClearOf;
-    if (refill != null && refill.takesOn(writes, range)) {
+    if (refill != null && refill.tryDeferClear(writes, range)) {
       return;
     }
     AdoptedCache cache = writes.cache();

@@ -48,7 +48,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   private static final byte KEY = 'K';
   private static final byte PATTERN = 'C';
   private static final byte PUT = 'P';
-  private static final byte SPARING_PATTERN = 'S';
+  private static final byte PATTERN_WITH_KEPT_KEYS = 'S';
   private static final int DIGEST_BYTES = 32;
   private static final int READ_BATCH = 250;
 
@@ -65,20 +65,20 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   byte[] payload() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     if (range.isPattern()) {
-      out.write(kept.isEmpty() ? PATTERN : SPARING_PATTERN);
+      out.write(kept.isEmpty() ? PATTERN : PATTERN_WITH_KEPT_KEYS);
     } else {
       out.write(kept.isEmpty() ? KEY : PUT);
     }
     byte[] name = cache.getBytes(UTF_8);
-    out.writeBytes(number(name.length));
+    out.writeBytes(intBytes(name.length));
     out.writeBytes(name);
     if (range.isPattern() && !kept.isEmpty()) {
-      out.writeBytes(number(kept.size()));
+      out.writeBytes(intBytes(kept.size()));
     }
     kept.forEach(
         (key, digest) -> {
           if (range.isPattern()) {
-            out.writeBytes(number(key.text().length()));
+            out.writeBytes(intBytes(key.text().length()));
             out.writeBytes(key.bytes());
           }
           out.writeBytes(digest);
@@ -92,7 +92,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     byte kind = payload.get();
     String name = new String(take(payload, payload.getInt()), UTF_8);
     Map<KeyRange, byte[]> kept = new HashMap<>();
-    for (int left = kind == SPARING_PATTERN ? payload.getInt() : 0; left > 0; left--) {
+    for (int left = kind == PATTERN_WITH_KEPT_KEYS ? payload.getInt() : 0; left > 0; left--) {
       kept.put(KeyRange.key(take(payload, payload.getInt())), take(payload, DIGEST_BYTES));
     }
     byte[] digest = take(payload, kind == PUT ? DIGEST_BYTES : 0);
@@ -105,14 +105,14 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
     StoreWriters writers = StoreWriters.of(store);
     for (AdoptedWrites writes : writers.of(cache)) {
       if (!range.isPattern()) {
-        if (kept.isEmpty() || !keeps(range, writes.stored(range.bytes()))) {
+        if (kept.isEmpty() || !isKeptValue(range, writes.stored(range.bytes()))) {
           writes.deleteNow(range);
         }
       } else if (kept.isEmpty() || !writes.writer().isDirect()) {
         // The clear of a custom writer cannot leave anything out.
         writes.deleteNow(range);
       } else {
-        clear(writers, store.route(), () -> intact(writes, store.route()));
+        clear(writers, store.route(), () -> intactKeys(writes, store.route()));
       }
     }
   }
@@ -121,7 +121,7 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   void deliver(StoreWriters writers, FactoryRoute spare) {
     if (range.isPattern()) {
       clear(writers, spare, Set::of);
-    } else if (kept.isEmpty() || !holds(spare, range).join()) {
+    } else if (kept.isEmpty() || !holdsKeptValue(spare, range).join()) {
       writers.deleterOn(spare, cache).evict(range).toCompletableFuture().join();
     }
   }
@@ -145,35 +145,35 @@ record AdoptedRow(String cache, KeyRange range, Map<KeyRange, byte[]> kept) {
   }
 
   /** Waits for pending puts, and returns the kept keys that still hold their expected values. */
-  private Set<KeyRange> intact(AdoptedWrites writes, FactoryRoute route) {
-    Set<KeyRange> intact = new HashSet<>();
+  private Set<KeyRange> intactKeys(AdoptedWrites writes, FactoryRoute route) {
+    Set<KeyRange> intactKeys = new HashSet<>();
     for (Iterator<KeyRange> keys = kept.keySet().iterator(); keys.hasNext(); ) {
       Map<KeyRange, CompletableFuture<Boolean>> reads = new HashMap<>();
       while (keys.hasNext() && reads.size() < READ_BATCH) {
         KeyRange key = keys.next();
         Writes.Pending pending = writes.cache().writes().pending(key.bytes());
         if (pending == null || pending.settled().join()) {
-          reads.put(key, holds(route, key));
+          reads.put(key, holdsKeptValue(route, key));
         }
       }
       reads.values().removeIf(held -> !held.join());
-      intact.addAll(reads.keySet());
+      intactKeys.addAll(reads.keySet());
     }
-    return intact;
+    return intactKeys;
   }
 
-  private CompletableFuture<Boolean> holds(FactoryRoute route, KeyRange key) {
+  private CompletableFuture<Boolean> holdsKeptValue(FactoryRoute route, KeyRange key) {
     return new FactoryTransport(route, false)
         .get(key.bytes())
-        .thenApply(stored -> keeps(key, stored))
+        .thenApply(stored -> isKeptValue(key, stored))
         .toCompletableFuture();
   }
 
-  private boolean keeps(KeyRange key, byte @Nullable [] stored) {
+  private boolean isKeptValue(KeyRange key, byte @Nullable [] stored) {
     return stored != null && Arrays.equals(digest(stored), kept.get(key));
   }
 
-  private static byte[] number(int value) {
+  private static byte[] intBytes(int value) {
     return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
   }
 

@@ -80,7 +80,7 @@ record Database(
         }
         return new Database(label, source, urlOf(connection), userOf(connection), home, schemas);
       } finally {
-        end(connection);
+        endTransaction(connection);
       }
     }
   }
@@ -161,12 +161,12 @@ record Database(
       } catch (SQLException refused) {
         return false;
       } finally {
-        end(connection);
+        endTransaction(connection);
       }
     }
   }
 
-  private static void end(Connection connection) throws SQLException {
+  private static void endTransaction(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {
       connection.rollback();
     }

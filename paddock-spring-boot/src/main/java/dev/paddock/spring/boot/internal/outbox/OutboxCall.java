@@ -112,7 +112,7 @@ final class OutboxCall {
       CURRENT.set(frame.outer);
       if (!CacheTransaction.isActive()) {
         ExpectedEvictions.clear();
-      } else if (frame.changes()) {
+      } else if (frame.evictsOrPuts()) {
         OutboxRows.onChange();
       }
       OutboxDeliveries.start(frame.postponed);
@@ -130,13 +130,13 @@ final class OutboxCall {
   /** Returns whether this thread is inside a method that evicts or puts. */
   static boolean isChanging() {
     OutboxCall frame = CURRENT.get();
-    while (frame != null && !frame.changes()) {
+    while (frame != null && !frame.evictsOrPuts()) {
       frame = frame.outer;
     }
     return frame != null;
   }
 
-  private boolean changes() {
+  private boolean evictsOrPuts() {
     return !call.operations().stream().allMatch(Operation::isCacheable);
   }
 
@@ -239,12 +239,12 @@ final class OutboxCall {
   static void recordAll(OutboxRows rows) {
     for (OutboxCall frame = CURRENT.get(); frame != null; frame = frame.outer) {
       // A method that commits in a loop must not scan the keyspace after each commit.
-      frame.recordOperations(rows, frame.sawCommit && !frame.puts());
+      frame.recordOperations(rows, frame.sawCommit && !frame.hasCachePut());
       frame.sawCommit = true;
     }
   }
 
-  private boolean puts() {
+  private boolean hasCachePut() {
     return call.operations().stream()
         .anyMatch(operation -> operation.getOperation() instanceof CachePutOperation);
   }

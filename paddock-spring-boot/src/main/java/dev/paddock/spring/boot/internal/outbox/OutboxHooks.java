@@ -58,7 +58,7 @@ public final class OutboxHooks implements BeanPostProcessor, AopInfrastructureBe
       }
     }
     listenTo(bean);
-    Sessions.follow(bean);
+    JpaSessions.follow(bean);
     return bean;
   }
 

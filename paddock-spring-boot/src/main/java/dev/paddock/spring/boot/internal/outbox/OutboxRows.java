@@ -73,7 +73,7 @@ final class OutboxRows extends OncePerTransaction {
   private boolean changing;
 
   /** Whether an inner transaction has committed rows while this one was suspended. */
-  private boolean outdated;
+  private boolean innerCommitSeen;
 
   private record Postponed(
       Map<Destination, OutboxTransaction> rows, Consumer<OutboxTransaction> receiver) {}
@@ -147,7 +147,7 @@ final class OutboxRows extends OncePerTransaction {
   /** Returns whether an inner transaction has committed rows since the current one began. */
   static boolean hasInnerCommit() {
     OutboxRows rows = active();
-    return rows != null && rows.outdated;
+    return rows != null && rows.innerCommitSeen;
   }
 
   private @Nullable OutboxRows ifWritable() {
@@ -305,7 +305,7 @@ final class OutboxRows extends OncePerTransaction {
   public void afterCommit() {
     committed = true;
     for (OutboxRows each = SUSPENDED.get(); each != null && count > 0; each = each.outer) {
-      each.outdated = true;
+      each.innerCommitSeen = true;
     }
     postponed.forEach(each -> each.rows.values().forEach(each.receiver));
     delivering = true;

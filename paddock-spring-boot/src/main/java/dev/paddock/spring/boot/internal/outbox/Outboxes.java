@@ -245,7 +245,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     }
     Changes changes =
         new Changes(paddock, adopted == null ? null : new KeyDeleter(adopted, adopted.route()));
-    UsualDelivery route = new UsualDelivery(changes, adopted, spare, gate);
+    EngineDelivery route = new EngineDelivery(changes, adopted, spare, gate);
     Relays relays =
         new Relays(
             name,

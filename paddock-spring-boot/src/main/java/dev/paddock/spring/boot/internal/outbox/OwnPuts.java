@@ -77,12 +77,12 @@ final class OwnPuts {
     return digests.computeIfAbsent(cache.engine(), engine -> new HashMap<>());
   }
 
-  boolean followAClear() {
+  boolean hasPutsAfterClear() {
     return cleared.stream().anyMatch(engine -> !digests.getOrDefault(engine, Map.of()).isEmpty());
   }
 
   /** Returns a payload that keeps the transaction's own puts, or null if the row covers none. */
-  static byte @Nullable [] sparedBy(
+  static byte @Nullable [] payloadKeepingPuts(
       AdoptedStore store, Invalidation invalidation, byte @Nullable [] custom) {
     OutboxRows rows = OutboxRows.delivering();
     AdoptedCache cache = rows == null ? null : store.cache(invalidation.cache());

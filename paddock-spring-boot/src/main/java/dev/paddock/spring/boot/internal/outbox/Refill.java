@@ -26,7 +26,7 @@ final class Refill {
   private record Clear(AdoptedWrites writes, KeyRange range) {}
 
   private final OwnPuts puts = new OwnPuts();
-  private final Set<Clear> owed = new LinkedHashSet<>();
+  private final Set<Clear> deferredClears = new LinkedHashSet<>();
 
   static List<OwnPuts> putsOfThisThread() {
     List<OwnPuts> all = new ArrayList<>(1);
@@ -39,16 +39,16 @@ final class Refill {
   }
 
   /** Defers a clear to the end of the method and returns true, if there are values to keep. */
-  boolean takesOn(AdoptedWrites writes, KeyRange range) {
+  boolean tryDeferClear(AdoptedWrites writes, KeyRange range) {
     boolean keeps = writes.writer().isDirect() && hasPutsIn(writes.cache());
     if (keeps) {
-      owed.add(new Clear(writes, range));
+      deferredClears.add(new Clear(writes, range));
     }
     return keeps;
   }
 
   void finish() {
-    for (Clear clear : owed) {
+    for (Clear clear : deferredClears) {
       // Background puts may still be waiting for earlier deliveries.
       OutboxDeliveries.await();
       AdoptedCache cache = clear.writes.cache();

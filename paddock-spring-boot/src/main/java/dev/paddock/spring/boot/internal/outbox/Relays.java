@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class Relays {
 
   private static final Log log = Logs.of(Relays.class);
-  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long DISCOVERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int MAX_TABLES = 1_000;
 
   /** Builds the outbox of one table. The label is null for the first. */
@@ -59,7 +59,7 @@ final class Relays {
   private final Tables tables;
   private final Environment env;
   private final Opener opener;
-  private final Runnable periodically;
+  private final Runnable periodicTask;
 
   /** Held while searching and opening, which a transaction must never wait for. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -68,24 +68,24 @@ final class Relays {
   private final Map<List<Object>, Outbox> relayed = new ConcurrentHashMap<>();
   private final Set<List<Object>> unwritable = ConcurrentHashMap.newKeySet();
   private final Set<Location> refusingRows = ConcurrentHashMap.newKeySet();
-  private final Set<Location> requested = ConcurrentHashMap.newKeySet();
+  private final Set<Location> writtenLocations = ConcurrentHashMap.newKeySet();
   private final Set<Object> reported = ConcurrentHashMap.newKeySet();
   private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
   private volatile @Nullable Outbox first;
 
   /** An outbox that inserts by the unqualified table name, or null if there is none. */
-  private volatile @Nullable Outbox plain;
+  private volatile @Nullable Outbox unqualifiedOutbox;
 
   private volatile boolean closed;
   private volatile boolean replaced;
   private volatile Environment.Timer timer = () -> {};
 
-  Relays(String name, Tables tables, Environment env, Opener opener, Runnable periodically) {
+  Relays(String name, Tables tables, Environment env, Opener opener, Runnable periodicTask) {
     this.name = name;
     this.tables = tables;
     this.env = env;
     this.opener = opener;
-    this.periodically = periodically;
+    this.periodicTask = periodicTask;
   }
 
   /** Starts the relays. Throws if there is no usable table. */
@@ -93,14 +93,14 @@ final class Relays {
     Map<String, DataSource> targets = Database.targets(tables.sources);
     if (targets.size() == 1 && tables.schemas.isEmpty()) {
       first = opener.open(targets.values().iterator().next(), tables.table, null);
-      plain = first;
+      unqualifiedOutbox = first;
     }
-    search();
+    discoverTables();
     if (first == null) {
       // Opening is expected to throw an exception that says what is missing.
       first = opener.open(targets.values().iterator().next(), tables.table, null);
     }
-    searchLater();
+    scheduleDiscovery();
   }
 
   /**
@@ -116,14 +116,14 @@ final class Relays {
     if (outbox != null) {
       return outbox;
     }
-    if (requested.size() < 2 * MAX_TABLES && requested.add(location)) {
-      inBackground(() -> follow(location));
+    if (writtenLocations.size() < 2 * MAX_TABLES && writtenLocations.add(location)) {
+      inBackground(() -> onUnknownLocation(location));
     }
     if (refusingRows.contains(location)) {
       return null;
     }
     // An unqualified table name inserts into the connection's own schema.
-    Outbox unqualified = plain;
+    Outbox unqualified = unqualifiedOutbox;
     return unqualified != null ? unqualified : requireNonNull(first);
   }
 
@@ -139,8 +139,8 @@ final class Relays {
     return new Location(database, several ? database.tableSchemaOf(connection) : database.home());
   }
 
-  private void follow(Location written) {
-    search();
+  private void onUnknownLocation(Location written) {
+    discoverTables();
     if (databases.values().stream().noneMatch(each -> each.url().equals(written.url))) {
       warnOnce(
           written.url,
@@ -150,18 +150,18 @@ final class Relays {
     }
   }
 
-  private void searchLater() {
+  private void scheduleDiscovery() {
     try {
       timer =
           env.schedule(
               () ->
                   inBackground(
                       () -> {
-                        periodically.run();
-                        search();
-                        searchLater();
+                        periodicTask.run();
+                        discoverTables();
+                        scheduleDiscovery();
                       }),
-              SEARCH_NANOS);
+              DISCOVERY_INTERVAL_NANOS);
     } catch (RejectedExecutionException engineClosed) {
       // The engine is closed, and the relays have stopped with it.
     }
@@ -181,7 +181,7 @@ final class Relays {
    * Starts relays for tables that have none yet. It runs periodically, because databases may be
    * down at startup and tenants may be added later.
    */
-  private void search() {
+  private void discoverTables() {
     lock.lock();
     try {
       Map<String, DataSource> targets = Database.targets(tables.sources);
@@ -189,7 +189,7 @@ final class Relays {
       for (Map.Entry<String, DataSource> target : targets.entrySet()) {
         try {
           if (!closed) {
-            search(
+            discoverTables(
                 Database.inspect(target.getKey(), target.getValue(), tables.table),
                 targets.size() == 1);
           }
@@ -217,7 +217,7 @@ final class Relays {
     }
   }
 
-  private void search(Database database, boolean alone) throws SQLException {
+  private void discoverTables(Database database, boolean alone) throws SQLException {
     Location home = new Location(database, database.home());
     Outbox opened = first;
     if (alone && opened != null && outboxes.isEmpty()) {
@@ -236,14 +236,14 @@ final class Relays {
       String table = schema.matches("[A-Za-z_][\\w$]*") ? schema + "." + tables.table : null;
       boolean listed = tables.schemas.stream().anyMatch(schema::equalsIgnoreCase);
       if (table == null) {
-        if (requested.contains(location)) {
+        if (writtenLocations.contains(location)) {
           warnOnce(
               location,
               "has written rows to "
                   + label
                   + ", whose name needs quotes, so no relay redelivers or deletes them. Use one table for all tenants, with its schema in paddock.outbox.table.");
         }
-      } else if (listed || requested.contains(location)) {
+      } else if (listed || writtenLocations.contains(location)) {
         open(database, location, table, label);
         if (!listed && outboxes.containsKey(location)) {
           warnOnce(
@@ -275,7 +275,7 @@ final class Relays {
    */
   private void open(Database database, Location location, String table, String label)
       throws SQLException {
-    boolean written = requested.contains(location);
+    boolean written = writtenLocations.contains(location);
     List<Object> id = List.of(database.source(), location);
     if (relayed.containsKey(id) || (unwritable.contains(id) && !written)) {
       return;
@@ -285,7 +285,8 @@ final class Relays {
       relayed.put(id, outbox);
       outboxes.putIfAbsent(location, outbox);
       first = first == null ? outbox : first;
-      plain = plain == null && table.equals(tables.table) ? outbox : plain;
+      unqualifiedOutbox =
+          unqualifiedOutbox == null && table.equals(tables.table) ? outbox : unqualifiedOutbox;
       return;
     }
     unwritable.add(id);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class SpareDelivery implements DeliveryRoute {
 
   private static final Log log = Logs.of(SpareDelivery.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration CONNECT_WAIT = Duration.ofSeconds(2);
 
   private record Spare(SpareRoute connection, Paddock engine, Changes changes, Probe probe) {}
@@ -47,15 +47,15 @@ final class SpareDelivery implements DeliveryRoute {
   private static final class Probe {
     private final FactoryTransport transport;
     private CompletableFuture<?> reply = CompletableFuture.completedFuture(true);
-    private long sentNanos = System.nanoTime() - PATIENCE.toNanos();
+    private long sentNanos = System.nanoTime() - PROBE_TIMEOUT.toNanos();
     private boolean failed;
 
     Probe(FactoryRoute route) {
       this.transport = new FactoryTransport(route, false);
     }
 
-    boolean isSilent() {
-      boolean due = System.nanoTime() - sentNanos >= PATIENCE.toNanos();
+    boolean isUnresponsive() {
+      boolean due = System.nanoTime() - sentNanos >= PROBE_TIMEOUT.toNanos();
       if (!reply.isDone()) {
         return due || failed;
       }
@@ -78,14 +78,14 @@ final class SpareDelivery implements DeliveryRoute {
 
   private final AdoptedStore store;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Probe usual;
+  private final Probe applicationProbe;
   private volatile @Nullable Spare spare;
   private volatile boolean closed;
-  private long triedNanos = System.nanoTime() - PATIENCE.toNanos();
+  private long triedNanos = System.nanoTime() - PROBE_TIMEOUT.toNanos();
 
   SpareDelivery(AdoptedStore store) {
     this.store = store;
-    this.usual = new Probe(store.route());
+    this.applicationProbe = new Probe(store.route());
   }
 
   /**
@@ -96,12 +96,13 @@ final class SpareDelivery implements DeliveryRoute {
     if (lock.tryLock()) {
       try {
         // A custom writer uses the application's connection, so generations must come from there.
-        boolean needed = !closed && !StoreWriters.of(store).anyCustom() && usual.isSilent();
+        boolean needed =
+            !closed && !StoreWriters.of(store).anyCustom() && applicationProbe.isUnresponsive();
         Spare open = spare;
-        if (open != null && (!needed || open.probe.isSilent())) {
+        if (open != null && (!needed || open.probe.isUnresponsive())) {
           disconnect();
         }
-        if (needed && spare == null && System.nanoTime() - triedNanos >= PATIENCE.toNanos()) {
+        if (needed && spare == null && System.nanoTime() - triedNanos >= PROBE_TIMEOUT.toNanos()) {
           spare = connect();
           triedNanos = System.nanoTime();
         }

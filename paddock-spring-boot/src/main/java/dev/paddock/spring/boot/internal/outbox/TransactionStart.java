@@ -44,7 +44,7 @@ final class TransactionStart {
    * @param forLoad whether to leave out a transaction in which each query sees the latest commits
    */
   static @Nullable Long earliest(long origin, boolean forLoad) {
-    Long earliest = Sessions.earliest();
+    Long earliest = JpaSessions.earliest();
     List<OutboxRows> transactions = OutboxRows.reachable();
     for (OutboxRows each : transactions) {
       if (!forLoad || !each.start.seesCommits()) {

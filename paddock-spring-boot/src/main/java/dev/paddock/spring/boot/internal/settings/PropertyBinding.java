@@ -58,12 +58,12 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
    * Matches the environment variables that are not meant as properties: those of the CLI, the
    * testkit and the build, and those that Kubernetes defines for a service named "paddock-...".
    */
-  private static final Pattern NO_PROPERTY =
+  private static final Pattern UNRELATED_VARIABLES =
       Pattern.compile(
           "PADDOCK_(REDIS_(URI|PASSWORD|SERVER)|SERVERS|ETCD|POSTGRES|MYSQL|PGBOUNCER|GRADLE"
               + "|CHROMIUM|PROMTOOL|JDK25)|.*_(SERVICE_HOST|PORT(_.*)?)");
 
-  private static final Map<String, Double> BETAS =
+  private static final Map<String, Double> BETA_BY_KEYWORD =
       Map.of("true", 1.0, "on", 1.0, "yes", 1.0, "false", 0.0, "off", 0.0, "no", 0.0);
 
   private final Environment environment;
@@ -121,7 +121,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
     private final Set<String> warnings = new LinkedHashSet<>();
 
     /** The environment variables that Spring has looked for. */
-    private final Set<String> sought = new HashSet<>();
+    private final Set<String> queriedVariables = new HashSet<>();
 
     private @Nullable PaddockProperties properties;
 
@@ -146,8 +146,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         NamedSettings.of(root).refreshed = isRefresh();
       }
       if (properties != null) {
-        sought.add(asVariable(name, Form.UNIFORM));
-        sought.add(asVariable(name, Form.ORIGINAL));
+        queriedVariables.add(asVariable(name, Form.UNIFORM));
+        queriedVariables.add(asVariable(name, Form.ORIGINAL));
       }
       return super.onStart(name, target, context);
     }
@@ -199,7 +199,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
         throws Exception {
       Double beta =
           isOurs() && name.getLastElement(Form.UNIFORM).equals("earlyrefresh")
-              ? BETAS.get(text(context).strip().toLowerCase(Locale.ROOT))
+              ? BETA_BY_KEYWORD.get(text(context).strip().toLowerCase(Locale.ROOT))
               : null;
       if (beta != null) {
         return super.onSuccess(name, target, context, beta);
@@ -283,8 +283,8 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           for (String name : new TreeSet<>(List.of(system.getPropertyNames()))) {
             if (name.startsWith("PADDOCK_")
                 && !readCacheVariable(name, String.valueOf(system.getProperty(name)), caches, above)
-                && !sought.contains(name.replaceFirst("_\\d+_?$", ""))
-                && !NO_PROPERTY.matcher(name).matches()
+                && !queriedVariables.contains(name.replaceFirst("_\\d+_?$", ""))
+                && !UNRELATED_VARIABLES.matcher(name).matches()
                 && !isPlaceholder(name, sources)) {
               warnings.add(
                   "The environment variable "
@@ -319,7 +319,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
           }
           if (!isOverridden(cache, property, caches, above)) {
             caches.variables.add(new NamedSettings.Variable(name, cache, bound.get()));
-            warnings.addAll(sought.contains(name) ? Set.of() : handler.warnings);
+            warnings.addAll(queriedVariables.contains(name) ? Set.of() : handler.warnings);
           }
         } catch (BindException e) {
           warnings.add(name + " has no effect, because its value has the wrong type. Correct it.");

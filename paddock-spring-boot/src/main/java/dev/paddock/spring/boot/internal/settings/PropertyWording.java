@@ -14,7 +14,7 @@ import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 
 /** Replaces the builder option names in a cache's messages with its Spring property names. */
 public class PropertyWording extends Wording {
-  private static final Map<String, String> OF_ENGINE =
+  private static final Map<String, String> ENGINE_PROPERTIES =
       Map.of(
           "commandTimeout", "paddock.command-timeout",
           "connectTimeout", "paddock.connect-timeout",
@@ -25,7 +25,7 @@ public class PropertyWording extends Wording {
   public static class OfEngine extends Wording {
     @Override
     protected String name(String term) {
-      return OF_ENGINE.getOrDefault(term, term);
+      return ENGINE_PROPERTIES.getOrDefault(term, term);
     }
   }
 

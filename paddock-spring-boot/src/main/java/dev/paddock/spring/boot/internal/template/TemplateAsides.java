@@ -27,7 +27,7 @@ import org.springframework.data.redis.core.RedisTemplate;
 
 /** Creates cache-asides on the engines of the adopted caches, one per connection factory. */
 public final class TemplateAsides implements CacheAsideFactory, SmartInitializingSingleton {
-  private static final String INDIRECT =
+  private static final String INTERCEPTION_WARNING =
       "its cache-asides have no early refresh, no shared load in an outage, and no replay of"
           + " failed writes";
 
@@ -93,7 +93,7 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
       return new TemplateKey<>(given, false, null, name, ttl, key, traces);
     }
     RedisTemplate<K, V> template = adoption.interception().unwrap(given);
-    boolean plain = adoption.interception().isPlain(template, INDIRECT);
+    boolean plain = adoption.interception().isPlain(template, INTERCEPTION_WARNING);
     return new TemplateKey<>(template, plain, storeOf(template), name, ttl, key, traces);
   }
 
@@ -113,7 +113,8 @@ public final class TemplateAsides implements CacheAsideFactory, SmartInitializin
     started = true;
     for (Declared aside : new ArrayList<>(declared)) {
       // A template that routes may need the context of a request.
-      boolean plain = adoption != null && adoption.interception().isPlain(aside.template, INDIRECT);
+      boolean plain =
+          adoption != null && adoption.interception().isPlain(aside.template, INTERCEPTION_WARNING);
       AdoptedStore store = plain ? storeOf(aside.template) : null;
       if (store != null) {
         store.aside(aside.name);

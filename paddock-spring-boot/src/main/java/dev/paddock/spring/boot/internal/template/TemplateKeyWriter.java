@@ -30,7 +30,7 @@ import org.springframework.data.redis.core.RedisTemplate;
  * @param leases revokes the key's leases; null if Paddock is switched off
  */
 record TemplateKeyWriter<K, V>(
-    RedisTemplate<K, V> template, K key, Supplier<byte[]> bytes, @Nullable TemplateFence leases)
+    RedisTemplate<K, V> template, K key, Supplier<byte[]> bytes, @Nullable TemplateRevoker leases)
     implements KeyWriter<V> {
   @Override
   public void write(V value, @Nullable Duration timeToLive) {
@@ -68,7 +68,7 @@ record TemplateKeyWriter<K, V>(
     return revoker().deleter().joined(writes);
   }
 
-  private TemplateFence revoker() {
+  private TemplateRevoker revoker() {
     return requireNonNull(leases);
   }
 
@@ -94,7 +94,7 @@ record TemplateKeyWriter<K, V>(
       return true;
     }
     if (ranges.get(0).isPattern()) {
-      revoker().fenceMatching(ranges.get(0));
+      revoker().revokeMatching(ranges.get(0));
       return true;
     }
     RedisCallback<Boolean> isDeferred =
@@ -102,7 +102,7 @@ record TemplateKeyWriter<K, V>(
           boolean deferred = connection.isPipelined() || connection.isQueueing();
           // A transaction's commit revokes before its EXEC.
           if (deferred && !(connection.isQueueing() && isManaged(holder))) {
-            revoker().fenceInPipeline(ranges, connection);
+            revoker().revokeInPipeline(ranges, connection);
           }
           return deferred;
         };

@@ -6,7 +6,7 @@
  * Cache-aside on a {@code RedisTemplate}.
  *
  * <p>{@code TemplateAsides} is the factory, {@code TemplateKey} reads one value, {@code
- * TemplateKeyWriter} changes it, and {@code TemplateFence} revokes leases.
+ * TemplateKeyWriter} changes it, and {@code TemplateRevoker} revokes leases.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.template;

@@ -33,8 +33,8 @@ public final class AllowedClasses {
 
   private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
   private final Map<String, Class<?>> allowed = new ConcurrentHashMap<>();
-  private volatile boolean typed;
-  private volatile boolean open;
+  private volatile boolean hasDeclaredTypes;
+  private volatile boolean hasOpenType;
   private volatile List<String> packages = List.of();
   private volatile ClassLoader loader = AllowedClasses.class.getClassLoader();
 
@@ -45,7 +45,7 @@ public final class AllowedClasses {
 
   /** Allows a type that a cached method returns or a property names. */
   public void declare(Type type) {
-    typed = true;
+    hasDeclaredTypes = true;
     visit(type, true);
   }
 
@@ -76,7 +76,7 @@ public final class AllowedClasses {
       visit(wildcard.getUpperBounds()[0], signature);
     } else if (type instanceof Class<?> raw) {
       if (OPEN_TYPES.contains(raw) || raw.getTypeParameters().length > 0) {
-        open = true;
+        hasOpenType = true;
       }
       visitClass(raw);
     } else if (signature) {
@@ -140,7 +140,7 @@ public final class AllowedClasses {
     if (hasDeclaredSupertype(type)
         || comparator
         || isLibraryValue(type)
-        || (own && data && (open || !typed))) {
+        || (own && data && (hasOpenType || !hasDeclaredTypes))) {
       visitClass(type);
       return type;
     }

@@ -59,11 +59,11 @@ public final class TreeReader {
       case "entry" ->
           new AbstractMap.SimpleImmutableEntry<>(node(parts.get(1)), node(parts.get(2)));
       case "mutableEntry" -> new AbstractMap.SimpleEntry<>(node(parts.get(1)), node(parts.get(2)));
-      default -> numbered(tag, parts);
+      default -> readReferenceable(tag, parts);
     };
   }
 
-  private Object numbered(String tag, List<?> parts) {
+  private Object readReferenceable(String tag, List<?> parts) {
     int id = objects.size();
     objects.add(null);
     Object value =

@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
  * blocking their threads. A later write of the key discards a delayed put. That costs only a miss,
  * because the key has already been evicted.
  */
-final class HeldPuts {
+final class DelayedPuts {
   private static final int MAX_HELD = 10_000;
 
   private final Map<KeyRange, Object> held = new ConcurrentHashMap<>();

@@ -19,13 +19,13 @@ import org.springframework.util.ReflectionUtils;
  * Records when each JPA session was opened. A session can return entities as old as itself, and
  * with open-in-view it outlives its transactions.
  */
-final class Sessions {
+final class JpaSessions {
   private static final Map<Object, Long> OPENED = Collections.synchronizedMap(new WeakHashMap<>());
 
   /** The getters that unwrap a thread-bound resource to its JPA session. Empty without JPA. */
   private static final List<Method> UNWRAP = unwrap();
 
-  private Sessions() {}
+  private JpaSessions() {}
 
   /** Tracks the sessions of a bean, if it is Spring's factory of an EntityManagerFactory. */
   static void follow(Object bean) {
@@ -63,7 +63,7 @@ final class Sessions {
 
   private static Method method(String type, String name) throws ReflectiveOperationException {
     return ClassUtils.forName(
-            "org.springframework.orm.jpa." + type, Sessions.class.getClassLoader())
+            "org.springframework.orm.jpa." + type, JpaSessions.class.getClassLoader())
         .getMethod(name);
   }
 }

@@ -17,18 +17,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 
 /** Tracks whether a {@link ForeignCache} is really shared, stores values late, or is failing. */
-final class CacheHabits {
+final class CacheBehavior {
   private static final Log log = Logs.of(ForeignCaches.class);
 
   /**
    * How many remote loads in a row must leave no value before the cache counts as local. A single
    * one may just have been evicted.
    */
-  private static final int MISSING_LOADS = 3;
+  private static final int MISSES_TO_ASSUME_LOCAL = 3;
 
   private static final int SIGNAL_BYTES = 3 * Long.BYTES;
-  private static final long LOCAL_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final long PROMPT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long ASSUME_LOCAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long LATE_READ_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long FAILING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
@@ -40,10 +40,10 @@ final class CacheHabits {
   private final AtomicBoolean warnedOfKey = new AtomicBoolean();
   private volatile long localUntilNanos = System.nanoTime();
   private volatile boolean storesLate;
-  private volatile long promptUntilNanos = System.nanoTime();
+  private volatile long noLateReadsUntilNanos = System.nanoTime();
   private volatile long failingUntilNanos = System.nanoTime();
 
-  CacheHabits(String name) {
+  CacheBehavior(String name) {
     this.name = name;
   }
 
@@ -72,8 +72,8 @@ final class CacheHabits {
     if (found) {
       missingInARow.set(0);
     } else if (!Arrays.equals(lastMissing.getAndSet(signal), signal)
-        && missingInARow.incrementAndGet() >= MISSING_LOADS) {
-      localUntilNanos = System.nanoTime() + LOCAL_NANOS;
+        && missingInARow.incrementAndGet() >= MISSES_TO_ASSUME_LOCAL) {
+      localUntilNanos = System.nanoTime() + ASSUME_LOCAL_NANOS;
       if (!warnedOfLocal.getAndSet(true)) {
         log.warn(
             "Cache "
@@ -98,12 +98,12 @@ final class CacheHabits {
    * @param outdated whether that load ended before the caller's miss
    */
   boolean mayStoreLate(boolean outdated) {
-    return (storesLate || !outdated) && promptUntilNanos - System.nanoTime() <= 0;
+    return (storesLate || !outdated) && noLateReadsUntilNanos - System.nanoTime() <= 0;
   }
 
   void onLateRead(boolean found) {
     storesLate = found;
-    promptUntilNanos = System.nanoTime() + (found ? 0 : PROMPT_NANOS);
+    noLateReadsUntilNanos = System.nanoTime() + (found ? 0 : LATE_READ_PAUSE_NANOS);
   }
 
   void onFailedRead() {

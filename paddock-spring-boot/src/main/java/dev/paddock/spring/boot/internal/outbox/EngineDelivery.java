@@ -16,15 +16,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Delivers rows through the engine of their caches. */
-final class UsualDelivery implements DeliveryRoute {
+final class EngineDelivery implements DeliveryRoute {
 
   private final Changes changes;
   private final @Nullable AdoptedStore adopted;
   private final @Nullable SpareDelivery spare;
-  private final @Nullable PlainDelivery plain;
+  private final @Nullable ScriptlessDelivery plain;
   private final DeliveryGate gate;
 
-  UsualDelivery(
+  EngineDelivery(
       Changes changes,
       @Nullable AdoptedStore adopted,
       @Nullable SpareDelivery spare,
@@ -33,7 +33,7 @@ final class UsualDelivery implements DeliveryRoute {
     this.changes = changes;
     this.adopted = adopted;
     this.spare = spare;
-    this.plain = adopted == null ? null : new PlainDelivery(adopted);
+    this.plain = adopted == null ? null : new ScriptlessDelivery(adopted);
   }
 
   @Override
@@ -82,13 +82,13 @@ final class UsualDelivery implements DeliveryRoute {
 
   @Override
   public byte @Nullable [] insteadOf(Invalidation invalidation, byte @Nullable [] custom) {
-    return adopted == null ? null : OwnPuts.sparedBy(adopted, invalidation, custom);
+    return adopted == null ? null : OwnPuts.payloadKeepingPuts(adopted, invalidation, custom);
   }
 
   @Override
   public boolean hasRefilled() {
     OutboxRows rows = OutboxRows.current();
-    return rows != null && rows.puts.followAClear();
+    return rows != null && rows.puts.hasPutsAfterClear();
   }
 
   @Override

@@ -23,12 +23,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Delivers the rows of adopted caches with plain commands, where Redis runs no scripts. */
-final class PlainDelivery {
+final class ScriptlessDelivery {
   private final AdoptedStore store;
   private volatile boolean needed;
   private volatile CompletableFuture<Generation> latest = completedFuture(Generation.UNKNOWN);
 
-  PlainDelivery(AdoptedStore store) {
+  ScriptlessDelivery(AdoptedStore store) {
     this.store = store;
   }
 
@@ -63,7 +63,7 @@ final class PlainDelivery {
                   null,
                   connection -> requireNonNull(connection.serverCommands().info()),
                   () -> connection -> connection.serverCommands().info())
-              .thenApply(PlainDelivery::generationOf)
+              .thenApply(ScriptlessDelivery::generationOf)
               .exceptionallyCompose(
                   failure ->
                       FactoryRoute.isOutage(failure)

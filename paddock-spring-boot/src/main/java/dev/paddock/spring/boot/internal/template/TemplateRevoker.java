@@ -31,7 +31,7 @@ import org.springframework.data.redis.connection.RedisConnection;
  * background. It also does in the application's own MULTI, where an extra command would change the
  * reply of EXEC. Another process can then store a value in between, as it could without Paddock.
  */
-record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
+record TemplateRevoker(AdoptedStore store, AdoptedCache cache, boolean direct)
     implements CommitRevocations.Target {
 
   TemplateDeleter deleter() {
@@ -44,16 +44,16 @@ record TemplateFence(AdoptedStore store, AdoptedCache cache, boolean direct)
   }
 
   /** Revokes the leases that match a pattern, waiting as long as Redis keeps responding. */
-  void fenceMatching(KeyRange pattern) {
+  void revokeMatching(KeyRange pattern) {
     Pending fence = fence(List.of(pattern));
-    Duration patience = store.commandTimeout().dividedBy(2);
-    while (!fence.isDone() && !store.isClosed() && store.route().answersWithin(patience)) {
+    Duration pingTimeout = store.commandTimeout().dividedBy(2);
+    while (!fence.isDone() && !store.isClosed() && store.route().answersWithin(pingTimeout)) {
       fence.settled().join();
     }
   }
 
   /** Revokes leases without waiting, if possible in the caller's pipeline ahead of its write. */
-  void fenceInPipeline(List<KeyRange> keys, RedisConnection connection) {
+  void revokeInPipeline(List<KeyRange> keys, RedisConnection connection) {
     if (!direct || connection.isQueueing() || !Pipelines.areSupported(store.factory())) {
       fence(keys);
       return;
