@@ -35,10 +35,10 @@ final class Providers {
               .collect(
                   Collectors.joining(
                       " and ",
-                      "several on the class path accept "
+                      "several modules on the class path accept "
                           + uri.substring(0, uri.indexOf("://") + 3)
                           + ": ",
-                      "; leave one module out, or name one in the code, such as"
+                      "; remove one module, or choose one in code, such as"
                           + " store(LettuceRedis.connect(uri)) or"
                           + " store(JedisRedis.connect(uri))")));
     }

@@ -51,7 +51,8 @@ public final class ValuePolicy<T> {
    */
   public static <T> ValuePolicy<T> of(Class<? super T> type) {
     if (requireNonNull(type, "type").isPrimitive()) {
-      throw new IllegalArgumentException("no value is a primitive " + type + "; use its wrapper");
+      throw new IllegalArgumentException(
+          "values cannot have the primitive type " + type + "; use its wrapper");
     }
     return new ValuePolicy<>(type, value -> true, null);
   }

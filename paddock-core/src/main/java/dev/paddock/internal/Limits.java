@@ -101,7 +101,7 @@ public final class Limits {
     }
     if (all.size() > MAX_TAGS) {
       throw new IllegalArgumentException(
-          "a loader or a call can give a value " + MAX_TAGS + " tags, these are " + all.size());
+          "a loader or a call can set at most " + MAX_TAGS + " tags, but got " + all.size());
     }
     return List.copyOf(all);
   }

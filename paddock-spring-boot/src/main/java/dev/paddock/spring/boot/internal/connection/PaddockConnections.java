@@ -62,7 +62,7 @@ final class PaddockConnections {
     }
     throw new IllegalStateException(
         found == null
-            ? "Paddock finds no RedisConnectionFactory, or several: set "
+            ? "Paddock found no RedisConnectionFactory, or several: set "
                 + ClientTimeout.PROPERTIES
                 + ".*, mark one as @Primary, or define a bean of type dev.paddock.spi.StoreFactory"
             : "Paddock cannot derive its own connections from a "
@@ -177,7 +177,7 @@ final class PaddockConnections {
     if (SpringInternals.configuration(factory)
         instanceof RedisConfiguration.StaticMasterReplicaConfiguration) {
       throw new IllegalStateException(
-          "Paddock does not know which node of a static list is the primary: name it by"
+          "Paddock does not know which node of a static list is the primary: set it in"
               + " spring.data.redis.host, use Sentinels, or define a bean of type"
               + " dev.paddock.spi.StoreFactory");
     }

@@ -56,8 +56,8 @@ public final class JsonCodecs {
           "paddock.json",
           wanted,
           new IllegalStateException(
-              "the parts of Jackson on the class path do not fit together; Jackson 3 needs a newer"
-                  + " jackson-annotations than Spring Boot 3.5 brings",
+              "the Jackson modules on the class path are incompatible; Jackson 3 needs a newer"
+                  + " jackson-annotations than Spring Boot 3.5 provides",
               e));
     }
   }

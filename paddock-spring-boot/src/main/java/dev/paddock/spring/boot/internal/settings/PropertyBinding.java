@@ -262,7 +262,7 @@ public final class PropertyBinding implements ConfigurationPropertiesBindHandler
                 unknown ->
                     warn(
                         unknown.getName()
-                            + " is no property, and will keep the application from starting."));
+                            + " is unknown, and will keep the application from starting."));
       }
       if (properties != null && context.getDepth() == 0) {
         NamedSettings caches = NamedSettings.of(properties);
