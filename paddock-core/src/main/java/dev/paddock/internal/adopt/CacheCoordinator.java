@@ -194,11 +194,6 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   @Override
-  public int loaderDepth() {
-    return LoadStack.depth();
-  }
-
-  @Override
   public boolean needsPermit() {
     LoadLimiter limiter = cache.limiter();
     return limiter != null && !LoadStack.holdsPermit(limiter);

@@ -14,6 +14,7 @@ import dev.paddock.internal.claim.Claim;
 import dev.paddock.internal.claim.Coordinator;
 import dev.paddock.internal.claim.Grant;
 import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.internal.claim.LoadDepth;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,9 @@ public final class OpenLoad {
     EVICTED,
     REFRESH,
     /** The load limit alone. */
-    PERMIT
+    PERMIT,
+    /** The engine runs the load itself, so there is no grant. */
+    LOADER
   }
 
   private final AppKey<?> key;
@@ -60,9 +63,6 @@ public final class OpenLoad {
   private final Kind kind;
   private final Executor scope;
   private final @Nullable UncommittedLoad uncommitted;
-
-  /** How many loads are on the stack of its method's thread, including this one. */
-  private int depth;
 
   private volatile boolean running = true;
   private volatile boolean deferred;
@@ -94,7 +94,7 @@ public final class OpenLoad {
   /** Describes a load that the engine runs itself, on this thread. */
   public static OpenLoad ofLoader(Cache<?, ?> engine, Object id, @Nullable OpenLoad parent) {
     return new OpenLoad(
-        new UnsharedKey<>(engine, id), parent, null, Kind.PERMIT, LoadLimit.currentScope(), null);
+        new UnsharedKey<>(engine, id), parent, null, Kind.LOADER, LoadLimit.currentScope(), null);
   }
 
   /** Returns the innermost load whose method this thread is running. */
@@ -104,8 +104,7 @@ public final class OpenLoad {
 
   /** Whether this thread is inside so many loads that the stack has no room to protect more. */
   public static boolean isDeep() {
-    OpenLoad load = CURRENT.get();
-    return load != null && load.depth >= MAX_DEPTH;
+    return LoadDepth.get() >= MAX_DEPTH;
   }
 
   /**
@@ -113,8 +112,7 @@ public final class OpenLoad {
    * needs a permit remains a load, so only the first one under each limit costs more stack.
    */
   public static boolean goesThrough(Cache<?, ?> engine) {
-    Coordinator coordinator = Coordinator.of(engine);
-    return (isDeep() || coordinator.loaderDepth() >= MAX_DEPTH) && !coordinator.needsPermit();
+    return isDeep() && !Coordinator.of(engine).needsPermit();
   }
 
   /** Returns the outermost running load of a key in a chain, for which a claim would wait. */
@@ -210,12 +208,15 @@ public final class OpenLoad {
   /** Runs the method, or starts an asynchronous one. */
   public <T extends @Nullable Object, E extends Throwable> T run(Method<T, E> method) throws E {
     OpenLoad before = CURRENT.get();
-    depth = before == null ? 1 : before.depth + 1;
+    // The engine counts the loads that it runs itself.
+    int loads = kind == Kind.LOADER ? 0 : 1;
+    LoadDepth.add(loads);
     CURRENT.set(this);
     try {
       return within(scope, method);
     } finally {
       CURRENT.set(before);
+      LoadDepth.add(-loads);
     }
   }
 
@@ -232,7 +233,7 @@ public final class OpenLoad {
 
   /** Whether it has a grant for its key, through which it can store a value and answer waiters. */
   public boolean isGranted() {
-    return kind != Kind.PERMIT;
+    return kind != Kind.PERMIT && kind != Kind.LOADER;
   }
 
   public Grant grant() {

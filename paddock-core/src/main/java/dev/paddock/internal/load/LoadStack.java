@@ -5,6 +5,7 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.RecursiveLoadException;
+import dev.paddock.internal.claim.LoadDepth;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
@@ -36,9 +37,12 @@ public final class LoadStack {
       Runnable loader) {
     Frame outer = TOP.get();
     TOP.set(new Frame(space, keys, reentrant, permits, outer));
+    int loads = space == null ? 0 : 1;
+    LoadDepth.add(loads);
     try {
       loader.run();
     } finally {
+      LoadDepth.add(-loads);
       TOP.set(outer);
     }
   }
@@ -66,15 +70,6 @@ public final class LoadStack {
 
   static boolean isLoading() {
     return TOP.get() != null;
-  }
-
-  /** How many of the engine's loaders this thread is inside. */
-  public static int depth() {
-    int depth = 0;
-    for (Frame frame = TOP.get(); frame != null; frame = frame.outer) {
-      depth += frame.space == null ? 0 : 1;
-    }
-    return depth;
   }
 
   /** Whether this thread is part of a load that has one of a limit's permits. */

@@ -1,0 +1,21 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.claim;
+
+/** Counts the nested loads on the current thread, whether the engine or a caller runs them. */
+public final class LoadDepth {
+  /** A JDK type, so that a pooled thread does not keep the application's class loader alive. */
+  private static final ThreadLocal<Integer> DEPTH = ThreadLocal.withInitial(() -> 0);
+
+  private LoadDepth() {}
+
+  public static int get() {
+    return DEPTH.get();
+  }
+
+  public static void add(int loads) {
+    DEPTH.set(DEPTH.get() + loads);
+  }
+}
