@@ -41,6 +41,9 @@ final class LayersTest {
   /** What each package may use besides itself, {@link #SHARED} and {@link #SETTINGS}. */
   private static final Map<String, List<String>> BELOW =
       Map.ofEntries(
+          Map.entry(
+              "config",
+              List.of("actuator", "outbox", "intercept", "manager", "lock", "connection")),
           Map.entry("actuator", List.of("outbox", "intercept", "adoption", "engine")),
           Map.entry("aot", List.of("manager", "load", "connection")),
           Map.entry(

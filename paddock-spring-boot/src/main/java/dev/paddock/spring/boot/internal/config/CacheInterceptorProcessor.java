@@ -1,0 +1,39 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.config;
+
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.core.Ordered;
+import org.springframework.core.PriorityOrdered;
+
+/** Replaces Spring's cache interceptor. An application's own subclass of it stays. */
+public final class CacheInterceptorProcessor implements BeanPostProcessor, PriorityOrdered {
+  private final BeanFactory beans;
+
+  public CacheInterceptorProcessor(BeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    return bean.getClass() == CacheInterceptor.class && Capabilities.INTERCEPTOR_OBSTACLE == null
+        ? new ProtectingCacheInterceptor(
+            (CacheInterceptor) bean,
+            beans,
+            Beans.remembered(() -> beans.getBean(Protection.BEAN_NAME, Protection.class)))
+        : bean;
+  }
+
+  @Override
+  public int getOrder() {
+    return Ordered.HIGHEST_PRECEDENCE;
+  }
+}

@@ -1,0 +1,72 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.config;
+
+import dev.paddock.LeaseLock;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.lock.DefaultLock;
+import dev.paddock.spring.boot.internal.lock.LeasedMethods;
+import dev.paddock.spring.boot.internal.lock.LeasedProxyCheck;
+import dev.paddock.spring.boot.internal.lock.LeasedShutdown;
+import org.springframework.aop.config.AopConfigUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.Ordered;
+import org.springframework.core.type.AnnotationMetadata;
+
+/** Registers the advice for {@link Leased} methods. */
+@Import({LeasedConfiguration.ProxyCreator.class, LeasedProxyCheck.class, LeasedShutdown.class})
+public final class LeasedConfiguration {
+  LeasedConfiguration() {}
+
+  @Bean(LeasedMethods.ADVISOR_NAME)
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static DefaultPointcutAdvisor paddockLeasedAdvisor(
+      ObjectProvider<LeaseLock> lock,
+      ObjectProvider<DefaultLock> defaultLock,
+      ObjectProvider<PaddockProperties> properties,
+      ConfigurableBeanFactory beans) {
+    LeasedMethods methods =
+        new LeasedMethods(
+            lock::getObject,
+            defaultLock::getIfAvailable,
+            properties::getObject,
+            new EmbeddedValueResolver(beans)::resolveStringValue);
+    DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(methods, methods);
+    // The lock must enclose the transaction, whose advice comes last by default.
+    advisor.setOrder(Ordered.LOWEST_PRECEDENCE - 1_000);
+    return advisor;
+  }
+
+  /** Connects at startup, because the first call may run on an event loop or in an outage. */
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static SmartInitializingSingleton paddockLeasedStart(
+      @Qualifier(LeasedMethods.ADVISOR_NAME) DefaultPointcutAdvisor advisor) {
+    return ((LeasedMethods) advisor.getAdvice())::connectIfUsed;
+  }
+
+  /** Registers Spring's auto-proxy creator if the application has none. */
+  static final class ProxyCreator implements ImportBeanDefinitionRegistrar {
+    ProxyCreator() {}
+
+    @Override
+    public void registerBeanDefinitions(
+        AnnotationMetadata importing, BeanDefinitionRegistry registry) {
+      AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
+    }
+  }
+}

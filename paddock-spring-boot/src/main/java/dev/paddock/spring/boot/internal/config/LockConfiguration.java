@@ -1,0 +1,99 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.config;
+
+import dev.paddock.LeaseListener;
+import dev.paddock.LeaseLock;
+import dev.paddock.internal.Wording;
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.ListenerBeans;
+import dev.paddock.spring.boot.internal.connection.FactoryStores;
+import dev.paddock.spring.boot.internal.connection.Interception;
+import dev.paddock.spring.boot.internal.lock.DefaultLock;
+import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.settings.PropertyWording;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+
+/** Registers a {@link LeaseLock} if the application defines none. */
+public final class LockConfiguration {
+  LockConfiguration() {}
+
+  @Bean
+  @ConditionalOnMissingBean(LeaseLock.class)
+  @Lazy
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  DefaultLock paddockDefaultLock(
+      ListableBeanFactory beans,
+      Interception interception,
+      PaddockProperties properties,
+      ObjectProvider<RedisConnectionFactory> factories) {
+    RedisConnectionFactory found =
+        properties.getLeases().getUri() == null ? factories.getIfUnique() : null;
+    // Unwrapping a lazy proxy looks its target up.
+    RedisConnectionFactory factory = found == null ? null : interception.unwrap(found);
+    return new DefaultLock(
+        new ListenerBeans<>(beans, LeaseListener.class),
+        listeners -> leaseLock(interception, properties, factory, listeners));
+  }
+
+  @Bean(destroyMethod = "close")
+  @ConditionalOnMissingBean
+  @Lazy
+  LeaseLock paddockLeaseLock(DefaultLock lock) {
+    return lock.asBean();
+  }
+
+  private static LeaseLock leaseLock(
+      Interception interception,
+      PaddockProperties properties,
+      @Nullable RedisConnectionFactory factory,
+      List<LeaseListener> listeners) {
+    LeaseLock.Builder builder =
+        LeaseLock.newBuilder().startWithoutStore(!properties.isRequireRedis());
+    CacheOptions.set("leases.holder", properties.getLeases().getHolder(), builder::holder);
+    CacheOptions.set(
+        "leases.token-epoch", properties.getLeases().getTokenEpoch(), builder::tokenEpoch);
+    CacheOptions.set("connect-timeout", properties.getConnectTimeout(), builder::connectTimeout);
+    CacheOptions.set("command-timeout", properties.getCommandTimeout(), builder::commandTimeout);
+    listeners.forEach(builder::listener);
+    Wording wording = new PropertyWording.OfEngine();
+    try {
+      String uri = properties.getLeases().getUri();
+      if (uri == null) {
+        builder.store(FactoryStores.forLocks(factory, interception));
+      } else {
+        setUri(builder, uri, wording);
+      }
+      return wording.build(builder::build);
+    } catch (LinkageError e) {
+      throw new IllegalStateException(
+          "The lock store's client library is missing or too old. A Redis URI in"
+              + " paddock.leases.uri needs Lettuce 6.6 or later; without that property, locks"
+              + " use the application's connection factory.",
+          e);
+    }
+  }
+
+  private static void setUri(LeaseLock.Builder builder, String uri, Wording wording) {
+    try {
+      builder.store(uri);
+    } catch (IllegalArgumentException e) {
+      // The message leaves out the URI, which may hold a password.
+      throw new InvalidPropertyException(
+          "paddock.leases.uri",
+          new IllegalArgumentException(wording.reword(String.valueOf(e.getMessage()))));
+    }
+  }
+}

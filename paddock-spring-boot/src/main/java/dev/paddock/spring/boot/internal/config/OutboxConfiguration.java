@@ -1,0 +1,62 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.config;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.intercept.Protection;
+import dev.paddock.spring.boot.internal.outbox.OutboxHooks;
+import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** Registers the transactional outbox if {@code paddock.outbox.enabled} is true. */
+@Conditional(OutboxConfiguration.Enabled.class)
+public final class OutboxConfiguration {
+  OutboxConfiguration() {}
+
+  /** Reads the property as a boolean: a property condition would take "off" for true. */
+  static final class Enabled implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return Capabilities.TRANSACTION_LISTENERS && isWanted(context.getEnvironment());
+    }
+  }
+
+  public static boolean isWanted(Environment environment) {
+    return Binder.get(environment)
+        .bind("paddock.outbox.enabled", Boolean.class)
+        .orElseGet(() -> false);
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static OutboxHooks paddockOutboxHooks() {
+    return new OutboxHooks();
+  }
+
+  @Bean(Outboxes.BEAN_NAME)
+  @DependsOnDatabaseInitialization
+  Outboxes paddockOutboxes(
+      ConfigurableListableBeanFactory beans,
+      Protection protection,
+      PaddockProperties properties,
+      Environment environment) {
+    return new Outboxes(
+        beans,
+        protection,
+        properties.getOutbox(),
+        environment.getProperty("spring.application.name", "application"));
+  }
+}

@@ -1,0 +1,129 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.config;
+
+import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.ValueCodecs;
+import dev.paddock.spring.boot.internal.Artifacts;
+import dev.paddock.spring.boot.internal.Capabilities;
+import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
+import dev.paddock.spring.boot.internal.manager.CacheMethods;
+import dev.paddock.spring.boot.internal.manager.JsonCodecs;
+import dev.paddock.spring.boot.internal.manager.RecordingCacheOperationSource;
+import dev.paddock.spring.boot.internal.manager.ReplacedManager;
+import dev.paddock.spring.boot.internal.manager.SubscriberContexts;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.BeanFactoryCacheOperationSourceAdvisor;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperationSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.Ordered;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** Registers the beans that support Paddock's own cache manager. */
+@Import(OwnManagerConfiguration.EnablingConfiguration.class)
+public final class OwnManagerConfiguration {
+  OwnManagerConfiguration() {}
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static CacheMethods paddockCacheMethods() {
+    return new CacheMethods();
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static CacheOperationSourceProcessor paddockCacheOperationSourceProcessor(
+      ObjectProvider<CacheMethods> methods) {
+    return new CacheOperationSourceProcessor(methods::getObject);
+  }
+
+  @Bean
+  @ConditionalOnMissingBean
+  ValueCodecs paddockValueCodecs(PaddockProperties properties) {
+    return JsonCodecs.choose(properties.getJson());
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static SmartInitializingSingleton paddockReplacedManager(
+      ListableBeanFactory beans, Environment environment) {
+    return () ->
+        ReplacedManager.warn(
+            beans,
+            environment,
+            beans.getBeanNamesForType(EnablingConfiguration.class, true, false).length > 0);
+  }
+
+  /** Switches caching on where the application does not. */
+  @ConditionalOnMissingBean(
+      name = {
+        "org.springframework.cache.config.internalCacheAdvisor",
+        "org.springframework.cache.config.internalCacheAspect"
+      })
+  @EnableCaching
+  static final class EnablingConfiguration {
+    EnablingConfiguration() {}
+  }
+
+  static boolean adoptsOnly(@Nullable ClassLoader loader) {
+    return Artifacts.adoptsOnly(
+        Objects.requireNonNullElse(loader, Artifacts.class.getClassLoader()));
+  }
+
+  /** Returns false if the application sets a cache type, or depends only on the adopt artifact. */
+  static boolean wantsOwnManager(ConditionContext context) {
+    return !context.getEnvironment().containsProperty("spring.cache.type")
+        && !adoptsOnly(context.getClassLoader());
+  }
+
+  public static final class Enabled implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return wantsOwnManager(context) && Capabilities.supportsOwnManager();
+    }
+  }
+
+  /** Puts a {@link RecordingCacheOperationSource} in front of Spring's own. */
+  static final class CacheOperationSourceProcessor implements BeanPostProcessor, PriorityOrdered {
+    private final Supplier<CacheMethods> methods;
+
+    CacheOperationSourceProcessor(Supplier<CacheMethods> methods) {
+      this.methods = methods;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+      if (bean instanceof BeanFactoryCacheOperationSourceAdvisor advisor
+          && advisor.getAdvice() instanceof CacheInterceptor caching
+          && !(caching instanceof ProtectingCacheInterceptor)) {
+        advisor.setAdvice(new SubscriberContexts(caching));
+      }
+      return bean instanceof CacheOperationSource source
+          ? new RecordingCacheOperationSource(source, methods.get())
+          : bean;
+    }
+
+    @Override
+    public int getOrder() {
+      return Ordered.HIGHEST_PRECEDENCE;
+    }
+  }
+}
