@@ -28,9 +28,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the early refreshes of one adopted cache, and reports their ends to the schedule. */
+/** Runs the early refreshes of one adopted cache, and reports their outcomes to the schedule. */
 final class AdoptedRefreshes implements Refreshes {
-  /** Asks for the lease of the value that is due. */
+  /** Requests the lease for a value that is due for a refresh. */
   interface Requests {
     Claim refresh(
         byte[] key, StoredEntry due, boolean blocking, Claimant claimant, GrantObserver observer);
@@ -51,7 +51,7 @@ final class AdoptedRefreshes implements Refreshes {
   private final SelfReads selfReads = new SelfReads();
   private final Requests requests;
 
-  /** Per method, the hits in transactions that remain until the warning. */
+  /** For each method, how many more hits inside transactions will trigger the warning. */
   private final Map<Object, AtomicInteger> untilWarning = new ConcurrentHashMap<>();
 
   AdoptedRefreshes(EngineContext engine, CacheConfiguration<?, ?> config, Requests requests) {
@@ -105,7 +105,7 @@ final class AdoptedRefreshes implements Refreshes {
     Refresh refresh = new Refresh(state, hit, blocking);
     running.add(refresh);
     Claim claim = requests.refresh(key, due, blocking, claimant, refresh);
-    // The caller sees its answer only after the schedule has.
+    // The schedule must be updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
     var unused =
         claim
@@ -141,7 +141,7 @@ final class AdoptedRefreshes implements Refreshes {
     return timeToLive == null || timeToLive.isNegative() ? 0 : RefreshSchedule.nanos(timeToLive);
   }
 
-  /** Forgets the expiry of a key that was not found, and learns the next one if its load stores. */
+  /** Forgets a missing key's expiry. The returned observer records the next value's expiry. */
   GrantObserver onMiss(byte[] key) {
     KeyState state = schedule.key(key);
     schedule.forget(state);

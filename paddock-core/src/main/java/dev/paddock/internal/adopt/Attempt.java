@@ -15,10 +15,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * A command in progress, for which callers wait only during half of the command timeout.
+ * A write in progress. Callers wait for it for at most half the command timeout.
  *
  * @param outcome completes with false if the command fails
- * @param trustedIfLate what a reader that stops waiting may assume
+ * @param trustedIfLate whether a reader whose wait times out may trust the stored value
  */
 record Attempt(
     EngineContext engine, CompletableFuture<?> outcome, long startNanos, boolean trustedIfLate)
@@ -38,7 +38,7 @@ record Attempt(
     }
   }
 
-  /** Several commands, each of which gets its full time once the one before it has ended. */
+  /** Waits for several commands in order, with a separate timeout for each. */
   record Series(EngineContext engine, List<CompletableFuture<?>> commands)
       implements Writes.Pending {
     @Override

@@ -46,7 +46,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link Coordinator} of one cache. */
 public final class CacheCoordinator<K, V> implements Coordinator {
   private static final byte[] UNCACHED = NO_KEY.getBytes(UTF_8);
 
@@ -279,7 +278,7 @@ public final class CacheCoordinator<K, V> implements Coordinator {
   }
 
   private boolean admit(ClaimCall<K, V> call) {
-    // In this order, either the claim sees the switch or the switch sees the claim.
+    // Register before reading bypass, so that a concurrent switch cannot miss this claim.
     unanswered.add(call);
     var unused =
         call.answer()

@@ -20,15 +20,15 @@ final class Clear {
   private static final int FILTER_BITS = 22;
 
   enum State {
-    /** Its caller is still waiting for it, so readers need not. */
+    /** The clear has not returned to its caller yet, so readers need not wait for it. */
     CALLING,
-    /** Its first attempt runs in the background. */
+    /** The first attempt is running in the background. */
     BACKGROUND,
-    /** It failed, and is queued for replay. */
+    /** The clear has failed, and is queued for replay. */
     QUEUED,
-    /** It will never be replayed, so only this process's readers delete its keys. */
+    /** The clear will not be replayed. Local readers delete its keys as they come to them. */
     DROPPED,
-    /** It revokes leases and leaves values alone. */
+    /** The clear only revokes leases, and deletes no values. */
     FENCING
   }
 
@@ -39,17 +39,17 @@ final class Clear {
   State state;
 
   /**
-   * The keys that this process has written or deleted since, and whether that has revoked their
-   * leases. A put may go ahead without that.
+   * The keys that this process has written or deleted since the clear began. Each maps to whether
+   * that write revoked its leases, which a put does not always do.
    */
   final Map<KeyRange, Boolean> spared = new HashMap<>();
 
   boolean hasLaterPut;
 
-  /** If not null, the hashes of the only keys that it covers. */
+  /** A filter of key hashes that narrows the clear; null if it covers all matching keys. */
   @Nullable BitSet only;
 
-  /** Whether the last attempt succeeded. */
+  /** Completes with whether the latest attempt succeeded. */
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
   /** The keys that are being deleted, until {@link #batchEnded} completes. */
@@ -81,7 +81,7 @@ final class Clear {
     return !attempt.isDone();
   }
 
-  /** Makes a dropped clear cover a key, or all of its keys, as of a place in the write order. */
+  /** Extends a dropped clear to a key, or to its whole pattern, as of a sequence number. */
   void include(KeyRange dropped, long asOf) {
     sequence = asOf;
     if (dropped.isPattern()) {

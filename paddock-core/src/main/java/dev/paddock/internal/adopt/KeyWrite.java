@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The latest unconfirmed put or eviction of a key. Guarded by the lock of its {@link Ledger}. */
 final class KeyWrite {
-  /** What the write means for this process's readers, from the least to the most. */
+  /** How this process's readers treat the key meanwhile, from least to most strict. */
   enum Guard {
-    /** Its caller is still waiting for it, so readers need not. */
+    /** The write has not returned to its caller yet, so readers need not wait for it. */
     NONE,
     /** Readers wait a short time, and then take what the store has. */
     WAIT,
-    /** The key may hold a value that the application takes for gone. */
+    /** The key may still hold a value that the application believes it has removed. */
     DISTRUST
   }
 
@@ -26,12 +26,11 @@ final class KeyWrite {
   final boolean isPut;
   final long sequence;
 
-  /** A reader's eviction of a key that an unconfirmed clear covers. */
+  /** Whether a reader started this eviction because an unconfirmed clear covers the key. */
   boolean isRepair;
 
   Guard guard = Guard.NONE;
 
-  /** Whether it took the place of another unconfirmed write. */
   boolean replacedAnother;
 
   boolean failed;
@@ -39,7 +38,7 @@ final class KeyWrite {
   /** The digest of a put that failed. Its replay keeps that value, which may have been stored. */
   @Nullable String digest;
 
-  /** Whether the last attempt succeeded. */
+  /** Completes with whether the latest attempt succeeded. */
   volatile CompletableFuture<Boolean> attempt = new CompletableFuture<>();
 
   long attemptNanos;

@@ -9,11 +9,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this process knows about the keys that it reads most, in a table of fixed size. It holds
+ * A fixed-size table with the refresh state of this process's most frequently read keys. It holds
  * hashes, never keys. Races and collisions only cost or delay a request to the store.
  */
 final class KeysInUse {
-  /** The hits after which a key counts as hot. */
   static final int HOT = 8;
 
   private static final int SLOTS = 16_384;
@@ -26,14 +25,13 @@ final class KeysInUse {
     }
   }
 
-  /** The state of one key. */
   static final class KeyState {
     private final long hash;
 
     /** When a hit should next ask the store. */
     final AtomicLong checkNanos;
 
-    /** Whether that time comes from the value's TTL or a backoff, and is not just a guess. */
+    /** Whether {@link #checkNanos} is based on the value's TTL or a backoff, not on a guess. */
     volatile boolean scheduled;
 
     /** The hits since {@link #sinceNanos}, up to {@link #HOT}. */
@@ -44,13 +42,12 @@ final class KeysInUse {
     volatile long loadNanos;
     volatile int failures;
 
-    /** Whether this process is refreshing the key. */
     volatile boolean refreshing;
 
-    /** How long its last load after a miss took in this process; 0 if there was none. */
+    /** The duration of this process's last load of the key after a miss; 0 if none. */
     volatile long missNanos;
 
-    /** A value that a refresh seems to have read from the cache, and that has to expire. */
+    /** A value that must be left to expire, because its refresh seems to read the cache. */
     volatile @Nullable Sighting doomed;
 
     private KeyState(long hash, long nowNanos, long checkNanos) {
@@ -98,7 +95,7 @@ final class KeysInUse {
     return added;
   }
 
-  /** A key that has had no hit since it became due is no longer in use. */
+  /** Ranks a key for retention. A key that is long overdue is no longer read, and ranks lowest. */
   private static int worth(KeyState key, long nowNanos) {
     if (key.refreshing) {
       return HOT + 1;

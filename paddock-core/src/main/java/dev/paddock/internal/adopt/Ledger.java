@@ -31,9 +31,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes of one cache that the store has not confirmed: the latest of each key, the clears, and
- * the queue of those that failed. It decides and records, but sends nothing. Apart from the queue,
- * it holds only what the Redis client is still working on. Thread-safe.
+ * Tracks one cache's writes that the store has not confirmed: each key's latest write, the clears,
+ * and the replay queue. It sends no commands. Apart from the queue, it holds only writes that the
+ * Redis client is still working on. Thread-safe.
  */
 @SuppressWarnings("deprecation") // ReplayQueue is deprecated only for users.
 final class Ledger {
@@ -41,15 +41,15 @@ final class Ledger {
   private static final int MAX_SPARED = 100_000;
   private static final CompletableFuture<Boolean> IDLE = completedFuture(true);
 
-  /** What to do with a write's next command. */
+  /** The decision on whether a write may send its command now. */
   sealed interface Turn {
-    /** Send it, and then call {@link #sent}. */
+    /** Send the command, and then call {@link #sent}. */
     record Go() implements Turn {}
 
     /** Ask again when another command on the key has ended. */
     record Wait(CompletableFuture<?> busy) implements Turn {}
 
-    /** A later write does its work. */
+    /** Send nothing, because a later write has superseded this one. */
     record Skip(CompletableFuture<Boolean> outcome) implements Turn {}
   }
 
@@ -79,7 +79,6 @@ final class Ledger {
             KeyRange::isPattern);
   }
 
-  /** Runs several steps as one. */
   <T extends @Nullable Object> T locked(Supplier<T> steps) {
     lock.lock();
     try {
@@ -98,12 +97,11 @@ final class Ledger {
     }
   }
 
-  /** Takes no lock. */
   boolean isEmpty() {
     return keys.isEmpty() && clears.isEmpty();
   }
 
-  /** The attempts that are running. */
+  /** Returns a future that completes when all running attempts have ended. */
   CompletableFuture<?> attempts() {
     return locked(
         () ->
@@ -114,7 +112,7 @@ final class Ledger {
                     .toArray(CompletableFuture[]::new)));
   }
 
-  /** The writes of direct deleters for which no caller is waiting. */
+  /** Returns the background and failed writes, except those through a custom writer. */
   List<KeyWrite> unconfirmedKeys() {
     return locked(
         () ->
@@ -123,7 +121,7 @@ final class Ledger {
                 .toList());
   }
 
-  /** The clears of direct deleters for which no caller is waiting, and that are not given up. */
+  /** Returns the background and queued clears, except those through a custom writer. */
   List<Clear> unconfirmedClears() {
     return locked(
         () ->
@@ -163,13 +161,13 @@ final class Ledger {
     return write;
   }
 
-  /** Whether the application takes a key for cleared, although the store has not confirmed it. */
+  /** Returns whether a key is covered by a clear that has returned but is still unconfirmed. */
   private boolean isCleared(KeyRange key) {
     return !clears.isEmpty()
         && clears.stream().anyMatch(clear -> clear.guardsReads() && clear.covers(key));
   }
 
-  /** A clear that can no longer tell later writes from old values gives up, as Spring's would. */
+  /** Exempts a key from a clear. A clear with too many exemptions is no longer tracked. */
   private void spare(Clear clear, KeyRange key, boolean revoked) {
     if (clear.covers(key)) {
       clear.spared.put(key, revoked);
@@ -201,7 +199,7 @@ final class Ledger {
         });
   }
 
-  /** Returns the deleter of a fence that has yet to reach a key, which the caller now fences. */
+  /** Hands a key from a running pattern revocation to the caller; null if none covers it. */
   @Nullable Deleter takeFromFences(KeyRange key) {
     return locked(
         () -> {
@@ -233,7 +231,10 @@ final class Ledger {
         });
   }
 
-  /** An eviction still deletes ahead of later evictions, or a stream of them would never do so. */
+  /**
+   * Decides whether a write may be sent now. A later eviction does not supersede an earlier one
+   * that is ready, or a steady stream of evictions would never delete the key.
+   */
   Turn turn(KeyWrite write) {
     return locked(
         () -> {
@@ -285,7 +286,9 @@ final class Ledger {
         });
   }
 
-  /** Queues a write unless something else covers it. Returns false if the queue is full. */
+  /**
+   * Queues a failed write for replay unless it is superseded. Returns false if there is no room.
+   */
   boolean failed(KeyWrite write, @Nullable String digest, Throwable failure) {
     return locked(
         () -> {
@@ -309,7 +312,7 @@ final class Ledger {
 
   // ---------------------------------------------------------------- clears
 
-  /** Past its bound, the ledger does not follow a clear, which then runs as Spring's would. */
+  /** Starts tracking a clear. Beyond {@link #MAX_CLEARS}, it runs untracked, as in plain Spring. */
   Clear add(KeyRange range, Deleter deleter, State state) {
     return locked(
         () -> {
@@ -321,7 +324,7 @@ final class Ledger {
         });
   }
 
-  /** The background and failed puts that could land after a clear has passed their keys. */
+  /** Returns the keys whose background or failed puts could reach Redis after the clear. */
   List<KeyRange> putsWithin(Clear clear) {
     return locked(
         () ->
@@ -377,7 +380,7 @@ final class Ledger {
     return found;
   }
 
-  /** Starts deleting those of some keys that have not been written since. */
+  /** Begins a batch, and returns its keys that have not been written since the clear began. */
   List<KeyRange> beginBatch(Clear clear, List<KeyRange> found) {
     return locked(
         () -> {
@@ -390,9 +393,7 @@ final class Ledger {
         });
   }
 
-  /**
-   * Starts deleting all keys, for a deleter that can spare none. False if that would lose a put.
-   */
+  /** Begins a clear that cannot skip keys. Returns false if it would delete a later put. */
   boolean beginWhole(Clear clear) {
     return locked(
         () -> {
@@ -464,7 +465,7 @@ final class Ledger {
             return false;
           }
           clear.state = State.QUEUED;
-          // It spares the keys of later writes, so their readers rely on those writes instead.
+          // The clear skips keys with later writes, so their readers must wait for those writes.
           keys.values().stream()
               .filter(write -> clear.matches(write.key))
               .forEach(write -> write.guard = Guard.DISTRUST);
@@ -483,7 +484,7 @@ final class Ledger {
     while (root.getCause() != null) {
       root = root.getCause();
     }
-    // Only the type, because a message may hold a key.
+    // Report only the exception's type, because its message may contain a key.
     cache
         .events()
         .invalidationQueued(
@@ -507,8 +508,8 @@ final class Ledger {
   }
 
   /**
-   * Replaces a write for which the queue has no room by a clear of its cache. Where that might
-   * delete other data, only this process distrusts the range. Returns whether a clear is queued.
+   * Handles a full replay queue by queuing a clear of the whole cache. If that might delete other
+   * data, this process treats the keys as misses instead. Returns whether a clear was queued.
    */
   boolean overflow(
       KeyRange range, Deleter deleter, Deleter.@Nullable Scope scope, Runnable forget) {

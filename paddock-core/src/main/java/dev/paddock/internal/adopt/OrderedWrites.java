@@ -240,8 +240,8 @@ final class OrderedWrites implements Writes {
   }
 
   /**
-   * Records a clear, and with it an eviction of each key that the sweep would get wrong: one whose
-   * put may land after it, and in the background one whose own load must fill after it.
+   * Records a clear, and a separate eviction for each key that needs its own ordering: a key whose
+   * put may reach Redis after the clear, and a key that a background clear's caller is loading.
    */
   private Clear register(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
@@ -280,7 +280,7 @@ final class OrderedWrites implements Writes {
     Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
     revoked.whenCompleteAsync(
         (ignored, failure) -> {
-          // Nobody waits for a put, and its value refuses the fills of its own route.
+          // Send a put even if its revocation failed: its value blocks fills on the same route.
           if (failure == null || (change.value() != null && own.isEmpty())) {
             send(write, change.value(), command);
           } else {
@@ -311,7 +311,7 @@ final class OrderedWrites implements Writes {
             });
   }
 
-  /** Returns whether a write that failed will be replayed. */
+  /** Records a write's outcome. Returns true if it failed and will be replayed. */
   private boolean ended(KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
     boolean queued = false;
     if (failure == null) {
@@ -421,7 +421,7 @@ final class OrderedWrites implements Writes {
     if (ledger.restart(write)) {
       startEviction(write, revoker, List.of());
     }
-    // A reader that outwaits a slow put gets what the store has, as it would without Paddock.
+    // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
     return ledger.locked(
         () ->
             new Attempt(

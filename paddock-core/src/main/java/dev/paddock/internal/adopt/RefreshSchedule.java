@@ -61,14 +61,14 @@ final class RefreshSchedule {
     return keys.of(key, env.nanoTime(), firstCheckNanos());
   }
 
-  /** By then, a value that is seen now is due whatever its age. */
+  /** Returns the delay after which a value that exists now is due, whatever its age. */
   private long firstCheckNanos() {
     return (long) ((double) usualTtlNanos * part);
   }
 
   /**
-   * Counts a hit. With {@code earlyRefreshAt} any key can be due. With {@code earlyRefresh} only a
-   * hot one can, because nobody is likely to wait for the next load of another.
+   * Counts a hit, and returns whether the key is due. With {@code earlyRefresh}, only hot keys can
+   * be due, because other keys rarely have waiters. With {@code earlyRefreshAt}, any key can.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // A lost hit only delays a request.
   boolean onHit(KeyState key) {
@@ -95,7 +95,7 @@ final class RefreshSchedule {
     return taken;
   }
 
-  /** How long before its expiry a value is due. */
+  /** Returns how long before its expiry a value becomes due for a refresh. */
   private long windowNanos(KeyState key, long ttlNanos) {
     if (beta == 0) {
       return (long) ((double) ttlNanos * (1 - part));
@@ -105,7 +105,7 @@ final class RefreshSchedule {
     return Math.min(ttlNanos / 2, (long) (beta * (double) window));
   }
 
-  /** The stored value has this much of its TTL left. Both are 0 if it does not expire. */
+  /** Schedules the next check from a value's remaining TTL, which is 0 if it never expires. */
   void onExpiry(KeyState key, long leftNanos, long ttlNanos) {
     if (ttlNanos > 0) {
       usualTtlNanos = ttlNanos;
@@ -115,7 +115,7 @@ final class RefreshSchedule {
     checkIn(key, leftNanos == 0 ? NO_EXPIRY_NANOS : untilDue(key, leftNanos, ttlNanos));
   }
 
-  /** A value with little time left may be an old one, or a new one that has a short TTL. */
+  /** Returns the delay until a refresh. A value near expiry may be new and have a short TTL. */
   private long untilDue(KeyState key, long leftNanos, long ttlNanos) {
     double asNew =
         beta > 0
@@ -125,8 +125,8 @@ final class RefreshSchedule {
   }
 
   /**
-   * Describes the value that is due, for the store to compare. If none is known, the description
-   * fits no value, and the answer has the TTL. Returns null if there is nothing to ask yet.
+   * Returns the range of remaining TTLs for which the store should grant a refresh, or null if none
+   * is due. If the expiry is unknown, the range is empty, so the store only reports the TTL.
    *
    * @param ttlNanos what a refresh would store the value with; 0 for no expiry
    */
@@ -159,13 +159,12 @@ final class RefreshSchedule {
     onNewValue(key, ttlNanos);
   }
 
-  /** If the other process fails, it tries again itself. */
+  /** Assumes that another process's refresh succeeds, because that process retries if not. */
   void onRefreshedElsewhere(KeyState key, long ttlNanos) {
     onNewValue(key, ttlNanos);
     key.sighting = null;
   }
 
-  /** The key has to become hot again. */
   private void onNewValue(KeyState key, long ttlNanos) {
     key.hits = 0;
     key.sinceNanos = env.nanoTime();
@@ -176,19 +175,19 @@ final class RefreshSchedule {
     checkIn(key, maxLoadNanos);
   }
 
-  /** A refresh could not start. */
+  /** Schedules another check after a refresh could not start. */
   void postpone(KeyState key) {
     checkIn(key, minBackoffNanos);
   }
 
-  /** A refresh has stored nothing. Each further one doubles the pause, up to a limit. */
+  /** Backs off exponentially, up to a limit, after a refresh that stored nothing. */
   void backOff(KeyState key, long loadNanos) {
     int failures = key.failures;
     key.failures = Math.min(MAX_DOUBLINGS, failures + 1);
     checkIn(key, Math.max(loadNanos, minBackoffNanos << failures));
   }
 
-  /** The value is gone, and another process may load the next one. */
+  /** Resets a key whose expiry is no longer known, as after a miss. */
   void forget(KeyState key) {
     long now = env.nanoTime();
     key.hits = 0;

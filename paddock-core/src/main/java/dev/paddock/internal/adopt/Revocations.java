@@ -31,12 +31,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the loads in progress from storing, or answering later callers, after a change: in the
- * store by revoking their leases, and in this process by detaching them. A load that makes the
- * change itself is left alone. A value's loads may run under either of two keys, one for each
- * route.
+ * Keeps the loads that were running at a write from storing their values or serving later callers.
+ * It revokes their leases in the store, and detaches them in this process. A load that makes the
+ * write itself is exempt. Both of a value's engine keys are covered; see {@link KeyRange#twin}.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // A fence that fails is not repeated.
+@SuppressWarnings("FutureReturnValueIgnored") // A failed revocation is not repeated.
 final class Revocations {
   private static final int BATCH = 250;
 
@@ -44,7 +43,7 @@ final class Revocations {
   private final FlightTable<?, ?> flights;
   private final Ledger ledger;
 
-  /** The fences in progress, by the key of the direct route. */
+  /** The revocations in progress, by the application's Redis key. */
   private final Map<KeyRange, Attempt> running = new ConcurrentHashMap<>();
 
   Revocations(CacheParts<?, ?> cache, FlightTable<?, ?> flights, Ledger ledger) {
@@ -57,7 +56,9 @@ final class Revocations {
     return running.isEmpty();
   }
 
-  /** Returns the fence that a reader has to wait for. It does not wait for a whole scan. */
+  /**
+   * Returns the revocation that a reader must await. During a scan, it revokes the key by itself.
+   */
   @Nullable Attempt pending(KeyRange key) {
     Runnable own =
         ledger.<@Nullable Runnable>locked(
@@ -74,8 +75,8 @@ final class Revocations {
   }
 
   /**
-   * Keeps later callers from sharing the loads that run without the store. Only a new change does
-   * that: its retries go on throughout an outage, and say nothing new about the source.
+   * Keeps later callers from joining loads that run without the store. Only a write's first attempt
+   * calls this, because its retries would prevent sharing for the whole outage.
    */
   void detachInProcess(KeyRange changed) {
     if (flights.inProcessKeys().isEmpty()) {
@@ -89,7 +90,7 @@ final class Revocations {
     }
   }
 
-  /** Sends all batches immediately, because a load may store its value until its own arrives. */
+  /** Revokes leases. All batches are sent immediately, since loads can store until they arrive. */
   Pending fence(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     ranges.forEach(this::detachInProcess);
     List<CompletableFuture<?>> commands = new ArrayList<>();
@@ -120,7 +121,7 @@ final class Revocations {
     return new Attempt.Series(cache.engine(), commands);
   }
 
-  /** Makes readers wait for the fence of some keys. The result sends it. */
+  /** Makes readers of these keys wait for their revocation. Returns the task that sends it. */
   private Runnable register(
       List<KeyRange> keys, Deleter deleter, List<Grant> own, CompletableFuture<Boolean> done) {
     Attempt attempt = new Attempt(cache.engine(), done);
@@ -134,7 +135,6 @@ final class Revocations {
                 });
   }
 
-  /** Fences the loads of one key. */
   CompletableFuture<?> revoke(Change change) {
     if (!change.revokes()) {
       detach(change.range());
@@ -167,7 +167,7 @@ final class Revocations {
                 commands.stream().map(Attempt::call).toArray(CompletableFuture[]::new)));
   }
 
-  /** Whether one command can do all of an eviction's work. */
+  /** Returns whether a single command can delete both the leases and the value. */
   boolean canEvict(Change change) {
     return change.deleter().isDirect() && own(change).isEmpty();
   }
@@ -181,7 +181,7 @@ final class Revocations {
     flights.detach(ledger.shown(key.twin()));
   }
 
-  /** A load that begins while the command is on its way may have lost its lease too. */
+  /** Detaches loads before and after a command, which also revokes those that start meanwhile. */
   private static CompletableFuture<?> detaching(
       Runnable detach, Supplier<CompletionStage<?>> command) {
     detach.run();
@@ -195,11 +195,11 @@ final class Revocations {
       own.forEach(key -> ledger.locked(() -> clear.spared.put(key, true)));
       return CompletableFuture.allOf(keys, revokeAll(clear));
     }
-    // The caller's own command spares no later write, so its revocation must not either.
+    // The caller's clear deletes later writes too, so their keys' leases must be revoked.
     return CompletableFuture.allOf(keys, revokeAll(clear, own::contains));
   }
 
-  /** Fences the keys of a clear that no later write has fenced. */
+  /** Revokes the leases that a clear covers, except those that a later write has revoked. */
   CompletableFuture<?> revokeAll(Clear clear) {
     return revokeAll(clear, key -> ledger.locked(() -> clear.spared.getOrDefault(key, false)));
   }
@@ -211,7 +211,7 @@ final class Revocations {
         () -> clear.deleter.revokeAll(clear.range.bytes(), key -> spared.test(KeyRange.key(key))));
   }
 
-  /** A load that another write has fenced stays fenced, though its revocation may have failed. */
+  /** Returns the caller's open loads, except those that another write has tried to revoke. */
   private Stream<GrantedLoad<?, ?>> ownLoads(List<Grant> grants) {
     return grants.stream()
         .<GrantedLoad<?, ?>>map(grant -> (GrantedLoad<?, ?>) grant)

@@ -12,14 +12,14 @@ import dev.paddock.internal.adopt.KeysInUse.Sighting;
 import dev.paddock.internal.load.LoadTimes;
 
 /**
- * Recognizes a refresh that has got its result from the cache itself, by how quick it was. Storing
- * that result would keep the value alive forever. Thread-safe; a race only skews a measurement.
+ * Detects a refresh that was so fast that it probably read its result from the cache. Storing that
+ * result would keep the value alive forever. Thread-safe; a race only skews a measurement.
  */
 final class SelfReads {
-  /** How many times quicker than a miss a refresh has to be. */
+  /** A refresh is suspect if it is this many times faster than a load after a miss. */
   private static final int FAR_QUICKER = 4;
 
-  /** A read of the cache is one round trip, and decoding and noise come on top. */
+  /** A cache read takes one round trip. The rest allows for decoding and timing noise. */
   private static final int READ_ROUND_TRIPS = 3;
 
   private static final long READ_SLACK_NANOS = MILLISECONDS.toNanos(1);
@@ -30,22 +30,21 @@ final class SelfReads {
   /** The longest that a read of the cache is expected to take. */
   private volatile long readNanos;
 
-  /** A load after a miss has yielded a value. */
   void onMiss(KeyState key, long loadNanos) {
     misses.add(NANOSECONDS.toMillis(loadNanos) + 1);
     key.missNanos = Math.max(1, loadNanos);
     key.doomed = null;
   }
 
-  /** Takes the quicker of the last two, so that one pause raises no alarm. */
+  /** Estimates the read time from the faster of the last two round trips, to ignore one pause. */
   void onRoundTrip(long nanos) {
     readNanos = READ_ROUND_TRIPS * Math.min(nanos, lastRoundTripNanos) + READ_SLACK_NANOS;
     lastRoundTripNanos = nanos;
   }
 
   /**
-   * Judges a refresh that has yielded unchanged bytes. A suspicion lasts until the value expires,
-   * because one of many further attempts would be slow by chance.
+   * Returns whether a refresh with unchanged bytes seems to have read the cache. That verdict lasts
+   * until the value expires, because one of many further attempts would be slow by chance.
    */
   boolean suspects(KeyState key, long loadNanos, long nowNanos) {
     Sighting doomed = key.doomed;

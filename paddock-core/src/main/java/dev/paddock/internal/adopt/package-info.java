@@ -13,10 +13,10 @@
  *       AdoptedRefreshes} runs it. {@code SelfReads} recognizes one that has read the cache.
  * </ul>
  *
- * <p>A caller whose own read has failed shares a load only with callers like it. In a common
- * flight, it would wait for a lease request that is about to time out, and could get a stored value
- * whose eviction has failed. Replays also fence ordinary flights on every attempt, which would end
- * all sharing after one failed clear.
+ * <p>A caller whose own read has failed shares a load only with other such callers. In an ordinary
+ * shared load, it would wait for a lease request that is about to time out, and could get a stored
+ * value whose eviction has failed. Replays also revoke ordinary loads on every attempt, which would
+ * end all sharing after one failed clear.
  */
 @NullMarked
 package dev.paddock.internal.adopt;

@@ -30,12 +30,11 @@ public final class BackgroundStoreFactory implements StoreFactory {
     return factory.open(environment, options);
   }
 
-  /** Called by the engine that has put off the opening. */
   public void setOpener(Supplier<CompletableFuture<?>> opener) {
     this.opener = opener;
   }
 
-  /** Returns the end of the first attempt to open the store, and starts it if need be. */
+  /** Starts opening the store if necessary. The result completes when the first attempt ends. */
   public CompletableFuture<?> openNow() {
     return opener.get();
   }

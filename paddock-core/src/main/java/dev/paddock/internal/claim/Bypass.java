@@ -7,7 +7,7 @@ package dev.paddock.internal.claim;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says that a cache's protection is off, so that the application reads and writes as it does
+ * The state of a cache whose protection is off, so that the application reads and writes as it does
  * without Paddock.
  *
  * @param observation null unless the calls are measured

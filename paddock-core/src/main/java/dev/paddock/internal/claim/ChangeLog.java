@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fleet's recent invalidations. It tells whether a value that was read some time ago, as from a
- * transaction's snapshot, may still be stored.
+ * A log of recent invalidations by all instances. It shows whether a value that was read some time
+ * ago, as from a transaction's snapshot, may still be stored.
  *
  * <p>A writer records a change after its commit, and invalidates the key afterwards. A check is
  * therefore conclusive once the value is stored or its lease is granted: any change that it does
@@ -25,13 +25,12 @@ import org.jspecify.annotations.Nullable;
  * <p>No method blocks. Futures complete on a thread of the store.
  */
 public interface ChangeLog {
-  /** A writer whose changes count for everybody, or a reader for whom all changes count. */
+  /** The anonymous writer ID. Checks never treat its changes as the reader's own. */
   long NOBODY = 0;
 
-  /** The name of the log in the store. */
   String KEY = "pdk:outbox:changes";
 
-  /** Opens change logs. The engine's invalidator does. */
+  /** Implemented by the engine's invalidator. */
   interface Source {
     ChangeLog openChangeLog(boolean hiddenShards, Predicate<Throwable> isRefusal);
   }
@@ -60,12 +59,12 @@ public interface ChangeLog {
   CompletableFuture<?> record(byte[] subject, long writer, @Nullable Invalidation target);
 
   /**
-   * Completes with whether nobody but the writer has changed any of the subjects since a time of
-   * the environment's monotonic clock. Doubt counts as a change. Never fails.
+   * Checks that only the given writer has changed the subjects since a time on the monotonic clock.
+   * The result is false if that is uncertain, and never fails.
    */
   CompletableFuture<Boolean> isUnchanged(
       List<byte[]> subjects, long sinceNanos, long writer, @Nullable Invalidation target);
 
-  /** False while the log is bypassed. */
+  /** Returns false while the log is bypassed. */
   boolean isAvailable();
 }

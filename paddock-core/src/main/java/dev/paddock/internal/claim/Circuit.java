@@ -9,22 +9,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The circuit breaker, as one of the application's own reads sees it. Only timeouts of such reads
- * open it: the engine's commands have a timeout of their own, and may be the only ones held up.
+ * The circuit breaker for the application's own reads. Only their timeouts open it, because the
+ * engine's commands have a separate timeout and may stall while reads still work.
  */
 public interface Circuit {
   /** Returns the last timeout if the breaker is open, in which case fills are skipped. */
   @Nullable Throwable openedBy();
 
-  /** Reports that a caller of the cache has gone on to load after a failed read. */
+  /** Reports that a caller ran its method after a failed read, instead of failing. */
   void carriedOn();
 
-  /** Whether one has in this outage, so that an open breaker can reject reads without harm. */
+  /** Returns whether a caller has survived a failed read in this outage, so rejecting is safe. */
   boolean callersCarryOn();
 
   void answered();
 
-  /** Reports a failure that made nobody wait. It opens nothing. */
+  /** Reports a failure other than a timeout, which does not open the circuit breaker. */
   void failed(Throwable failure);
 
   /**

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * must be quick or move to {@link Coordinator#executor()}.
  */
 public interface Claim {
-  /** What a caller gets. */
   sealed interface Answer permits Grant, Value, Failure, Unstored {}
 
   /** The bytes that another caller has stored. */
@@ -24,10 +23,10 @@ public interface Claim {
   record Value(byte[] bytes) implements Answer {}
 
   /**
-   * What another load in this process threw, under {@code coolDown} or an overloaded source.
+   * The exception of another load in this process, shared during a failure backoff or an overload.
    *
-   * @param arguments those that a caller must have to get it; null if any caller may
-   * @param otherwise what a caller with other arguments gets; null if it loads for itself
+   * @param arguments the method arguments that a caller needs to share it; null for any caller
+   * @param otherwise the exception for a caller with other arguments; null if it loads for itself
    */
   record Failure(
       Throwable thrown, @Nullable List<?> arguments, @Nullable RuntimeException otherwise)
@@ -36,29 +35,31 @@ public interface Claim {
       return new Failure(thrown, arguments, refusal);
     }
 
-    /** Runs the application's {@code equals}, so only the caller's own context may ask. */
+    /**
+     * Compares arguments with the application's {@code equals}, so it needs the caller's context.
+     */
     public boolean isFor(Claimant caller) {
       try {
         return arguments == null
             || (caller.arguments() != null
                 && Arrays.deepEquals(caller.arguments().toArray(), arguments.toArray()));
       } catch (RuntimeException | StackOverflowError e) {
-        // The application may never compare its arguments itself.
+        // A broken equals must not fail a call that works without Paddock.
         return false;
       }
     }
   }
 
   /**
-   * Neither a value nor a grant, and waiting is of no use.
+   * The answer when there is no value or grant, and waiting longer would not help.
    *
    * @param reply the store's reason for not granting a refresh, if it gave one
    */
   record Unstored(@Nullable AcquireReply reply) implements Answer {}
 
   /**
-   * Fails with the exception that {@code Cache.get} would throw. Cancelling it withdraws the claim,
-   * unless it has been answered.
+   * Returns the answer, which fails with the exception that {@code Cache.get} would throw.
+   * Cancelling it withdraws an unanswered claim.
    */
   CompletableFuture<Answer> answer();
 

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * Describes a caller to the waiting policy and the load limit.
  *
  * @param method identifies the code that loads, whose load times are compared; null if unknown
- * @param arguments those of the method. Null if callers with equal ones may still be different
- *     tenants, so that none may get another's failure
+ * @param arguments the method's arguments; null if callers with equal arguments may be different
+ *     tenants, who must not share a failure
  * @param holdsConnection whether the caller holds a database connection that its load would use
  * @param waitedNanos how long the call has waited before, which counts towards {@code maxWait}
  * @param alone whether it loads beside any other load of the key instead of waiting for it
  * @param holdsLock whether it may hold a lock that a load is waiting for. It is asked on any
  *     thread, and only when a load is overdue
- * @param mayWrite whether it is in a transaction that may have changed what its method reads
+ * @param mayWrite whether it must load a key in doubt itself, as its transaction may have written
  * @param holdsPuts whether values that it has loaded are waiting for its transaction's commit
  * @param observer is notified of the call's waits, unless its loader is an observer itself
  */
@@ -46,7 +46,7 @@ public record Claimant(
     Claimant claimant();
   }
 
-  /** The caller once it waits for no other load. Its wait for a permit starts afresh. */
+  /** Returns a copy that waits for no other load, and has its full wait time for a permit. */
   public Claimant onItsOwn() {
     return new Claimant(
         method, arguments, holdsConnection, 0, true, holdsLock, mayWrite, holdsPuts, observer);

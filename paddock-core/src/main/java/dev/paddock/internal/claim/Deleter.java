@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes lease records and values on the route that the application's own writes take. No method
+ * Deletes lease records and values over the same connection as the application's writes. No method
  * blocks, and every stage completes. A revocation fails only if the store is unreachable, because
  * an ACL that forbids lease records must not keep a value from being deleted. The defaults suit a
  * store whose own writes revoke leases.
@@ -34,25 +34,20 @@ public interface Deleter {
    */
   record Scope(KeyRange range, boolean exclusive) {}
 
-  /**
-   * Whether the engine's keys hold the values themselves. If not, {@link #deleteAll} ignores its
-   * sweep.
-   */
+  /** Returns whether the engine's keys hold the values. If not, clears ignore their sweep. */
   boolean isDirect();
 
-  /** Whether this process has loads on the signalled route, whose fills do not see the values. */
+  /** Returns whether this process loads under signal keys, where a put does not block a fill. */
   default boolean hasSignalledLoads() {
     return !isDirect();
   }
 
-  /**
-   * Returns what revokes for a replay, whose shard may still be down, without holding up others.
-   */
+  /** Returns a deleter for replays, whose commands to a dead shard do not delay other commands. */
   default Deleter forReplay() {
     return this;
   }
 
-  /** Fails while a shard is down, so that the replays of a clear do not keep listing the others. */
+  /** Fails while a shard is down, so that replays of a clear do not rescan the healthy shards. */
   default CompletionStage<?> checkShards() {
     return CompletableFuture.completedFuture(true);
   }
@@ -63,7 +58,7 @@ public interface Deleter {
   }
 
   /**
-   * Deletes a key's lease record, unless it has granted no load but this owner's in this epoch.
+   * Deletes a key's lease record, unless the given owner has the only grant of the given epoch.
    *
    * @param replaces the digest of a value that the owner's fill may then replace, or null
    */
@@ -72,7 +67,7 @@ public interface Deleter {
     return revoke(List.of(key));
   }
 
-  /** Deletes the lease records, on both routes, of the keys that match and are not spared. */
+  /** Deletes the lease records, on both routes, of the matching keys that are not exempt. */
   CompletionStage<?> revokeAll(byte[] pattern, Predicate<byte[]> spared);
 
   /** Deletes a key's lease records on both routes and its value, in one command if possible. */
@@ -86,6 +81,6 @@ public interface Deleter {
   /** Deletes the values that match, one batch at a time. */
   CompletionStage<?> deleteAll(byte[] pattern, Sweep sweep);
 
-  /** Returns the cache around a range, or null if it has no known prefix. */
+  /** Returns the pattern of the cache that contains a range, or null if its prefix is unknown. */
   @Nullable Scope scopeOf(KeyRange range);
 }

@@ -17,7 +17,7 @@ final class Glob {
   /** One test for each byte of a key, in order. */
   private final List<IntPredicate> steps = new ArrayList<>();
 
-  /** The steps before which any bytes may be skipped. The one after the last step is the end. */
+  /** The indexes of the steps that follow a star. A trailing star is at {@code steps.size()}. */
   private final BitSet stars = new BitSet();
 
   Glob(String pattern) {
@@ -57,7 +57,7 @@ final class Glob {
     return i;
   }
 
-  /** Goes back only to the latest star, which can take whatever an earlier one could have. */
+  /** Matches a key. Backtracking to the latest star is enough, since it can absorb any bytes. */
   boolean matches(String key) {
     int step = 0;
     int at = 0;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public non-sealed interface Grant extends Claim.Answer {
 
-  /** What became of a value. */
+  /** The outcome of an attempt to store a loaded value. */
   enum Fill {
     STORED,
     /** Another load's value is stored, and stays. */
@@ -31,35 +31,35 @@ public non-sealed interface Grant extends Claim.Answer {
     SKIPPED
   }
 
-  /** Whether a fill may still be stored, as far as this process knows. */
+  /** Returns whether the value can still be stored, as far as this process knows. */
   boolean isStorable();
 
-  /** Whether the load has no lease because the store failed or was not asked. */
+  /** Returns whether the load has no lease because the store failed or was skipped. */
   boolean isDegraded();
 
-  /** Whether the load is an early refresh, and the value that it replaces has expired by now. */
+  /** Returns whether this is an early refresh of a value that has expired meanwhile. */
   boolean isTooLate();
 
-  /** Whether the load is to replace a stored value that may be outdated. */
+  /** Returns whether this load replaces a value that an unseen delete may have outdated. */
   boolean isConfirming();
 
-  /** Whether it is a transaction's own load of a key in doubt, whose value no waiter gets. */
+  /** Returns whether a transaction is loading a key in doubt, so no waiter gets the value. */
   boolean isInDoubt();
 
-  /** Whether the key's last value was removed by an unseen delete. */
+  /** Returns whether the key's last value was deleted without going through Paddock. */
   boolean followsUnseenDelete();
 
-  /** Whether its value was stored while it held the lease, so that no later load had begun. */
+  /** Returns whether the value was stored under this load's lease, before any later load began. */
   boolean wasLast();
 
   /** Reads the key. Completes with whether it holds other bytes, and with true if that fails. */
   CompletableFuture<Boolean> findsOtherThan(byte[] bytes);
 
-  /** Loads that start in this scope count as nested, and share this load's permit. */
+  /** Returns a scope in which new loads count as nested, and share this load's permit. */
   Executor scope();
 
   /**
-   * Stores the value unless something newer has happened, and answers the waiters with it.
+   * Stores the value and hands it to the waiters, unless a later write or load has superseded it.
    *
    * @param timeToLive null, zero or negative for no expiry
    */
@@ -71,7 +71,7 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Stores nothing, so that a waiter tries again. */
   CompletableFuture<?> fail(Throwable failure);
 
-  /** Says that the caller was interrupted or cancelled, so that a waiter takes over. */
+  /** Ends the load of an interrupted or cancelled caller, so that a waiter takes over. */
   CompletableFuture<?> giveUp();
 
   /** Completes once no other caller in this process waits for this load. */
@@ -85,8 +85,8 @@ public non-sealed interface Grant extends Claim.Answer {
   void releaseEarly();
 
   /**
-   * Says that the value is loaded, but may not be stored yet. The permit is returned now. After the
-   * delay others may load, and a later fill counts only if none of them has stored.
+   * Returns the permit of a load whose value must wait, as for a commit. After the delay, other
+   * callers may load, and this value is then stored only if none of theirs has been.
    */
   void defer(Duration delay);
 }

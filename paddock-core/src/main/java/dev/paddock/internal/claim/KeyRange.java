@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public record KeyRange(String text, boolean isPattern) {
   public static final KeyRange ALL = new KeyRange("*", true);
 
-  /** The start of the engine's keys on the signalled route, where they hold no values. */
+  /** The prefix of signal keys, which coordinate loads whose values the application stores. */
   public static final String SIGNAL = "pdk:adopted:signal:";
 
   private static final String SPECIAL = "*?[\\";
@@ -35,7 +35,10 @@ public record KeyRange(String text, boolean isPattern) {
     return text.startsWith(SIGNAL);
   }
 
-  /** Returns the engine's keys for the same values on the other route. */
+  /**
+   * Adds or removes the {@link #SIGNAL} prefix. A value's loads may use either <em>route</em>: its
+   * own key, or its signal key.
+   */
   public KeyRange twin() {
     return new KeyRange(isSignal() ? text.substring(SIGNAL.length()) : SIGNAL + text, isPattern);
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Observation {
   private static final int CHECKS_PER_SECOND = 200;
 
-  /** Beyond {@link #CHECKS_PER_SECOND}, one check stands for this many loads. */
+  /** Beyond {@link #CHECKS_PER_SECOND}, only one in this many loads is checked. */
   private static final int SAMPLE = 16;
 
   private static final long SECOND = 1_000_000_000L;
@@ -53,7 +53,7 @@ public final class Observation {
   private final AtomicLong second;
   private final AtomicInteger endedThisSecond = new AtomicInteger();
 
-  /** Whether the last read has failed or was not seen, so that a check could cost a timeout. */
+  /** Suspends checks, which could time out, while the last read has failed or was unobserved. */
   private volatile boolean failing = true;
 
   public Observation(LongSupplier clock) {
@@ -107,7 +107,7 @@ public final class Observation {
     checkAsync(() -> CompletableFuture.<@Nullable Object>completedFuture(read.get()));
   }
 
-  /** As {@link #check}, for a read that the store receives before the write. */
+  /** Works like {@link #check}, with an asynchronous read that reaches Redis before the write. */
   public void checkAsync(Supplier<CompletableFuture<?>> read) {
     int weight = failing ? 0 : weight();
     if (weight > 0) {
@@ -119,7 +119,7 @@ public final class Observation {
                     if (failure == null) {
                       onCheck(found != null, weight);
                     } else {
-                      // The application never makes this read, so its write decides what happens.
+                      // The application did not ask for this read, so it must not see the failure.
                       failing = true;
                     }
                   });

@@ -29,7 +29,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
   private static final int MARKER = 0x50444b41;
   private static final int PREFIX = Integer.BYTES + Long.BYTES;
 
-  /** In milliseconds, it fits the 16 digits of a script argument. */
+  /** The longest TTL. In milliseconds, it fits the 16 digits of a script argument. */
   private static final Duration LONGEST = Duration.ofSeconds(1_000_000_000_000L);
 
   private final ConfirmLoads confirmLoads;
@@ -38,7 +38,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     this.confirmLoads = confirmLoads;
   }
 
-  /** Returns a cache's setting. No other kind of cache confirms loads. */
+  /** Returns a cache's setting, which is {@code NEVER} unless the cache holds raw values. */
   public static ConfirmLoads confirmLoads(CacheConfiguration<?, ?> config) {
     return config.keyFormat() instanceof RawValues raw ? raw.confirmLoads : ConfirmLoads.NEVER;
   }
@@ -58,7 +58,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
         .build();
   }
 
-  /** A TTL that is null, zero or negative means no expiry. */
+  /** Wraps a value with its TTL. A TTL that is null, zero or negative means no expiry. */
   public static byte[] payload(byte[] bytes, @Nullable Duration timeToLive) {
     if (timeToLive == null || timeToLive.isZero() || timeToLive.isNegative()) {
       return wrap(bytes, 0, 0);
@@ -72,7 +72,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     return entry(0, payload(bytes, null));
   }
 
-  /** Stands for any stored value whose remaining TTL is in a range, which may be empty. */
+  /** Returns an entry that matches any stored value whose remaining TTL is in the given range. */
   public static StoredEntry withTimeLeft(long shortestMillis, long longestMillis) {
     return entry(shortestMillis, wrap(new byte[0], 0, Math.max(1, longestMillis)));
   }
@@ -103,7 +103,7 @@ public final class RawValues implements Codec<Object>, KeyFormat<Object> {
     return ByteBuffer.wrap(payload).getLong(Integer.BYTES);
   }
 
-  /** The SHA-1 of a value in hexadecimal, by which scripts recognize it. */
+  /** Returns a value's SHA-1 in hexadecimal, by which the Lua scripts recognize it. */
   public static String digest(byte[] bytes) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bytes));

@@ -20,7 +20,7 @@ public interface Writes {
   /**
    * A put, or an eviction if it has no value.
    *
-   * @param own the loads that are making this change themselves, which it does not fence
+   * @param own the loads that are making this change themselves, and so keep their leases
    * @param revokes false for a put whose value stops the loads in progress; see {@link #putRevokes}
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -33,13 +33,13 @@ public interface Writes {
 
   /** The steps of {@link #run}, for a caller that cannot block. */
   interface Write {
-    /** Fences the loads in progress. Fails if the store is unreachable. */
+    /** Revokes the leases of running loads. Fails if the store is unreachable. */
     CompletableFuture<?> revoke();
 
     /** Completes when no earlier command can overtake the change, or after a short time. */
     CompletableFuture<?> turn();
 
-    /** Takes both steps above, and deletes the values. */
+    /** Runs {@link #revoke} and {@link #turn}, and then deletes the values. */
     CompletableFuture<?> remove();
 
     void succeeded();
@@ -49,11 +49,11 @@ public interface Writes {
       succeeded();
     }
 
-    /** Returns whether the change will be replayed. */
+    /** Records a failure, and returns whether the change will be replayed. */
     boolean failed(Throwable failure);
   }
 
-  /** The thread that waits for a change. */
+  /** Defines how the calling thread sends and awaits the steps of a write. */
   interface Sender {
     /**
      * Starts a step, and waits for it. This thread may send its commands. It may stop waiting for a
@@ -61,12 +61,12 @@ public interface Writes {
      */
     CompletableFuture<?> start(Supplier<CompletableFuture<?>> step);
 
-    /** Waits for earlier commands, unless this thread must not. */
+    /** Waits for earlier commands on the same keys, if this thread may block. */
     default void await(CompletableFuture<?> turn) {
       turn.join();
     }
 
-    /** Whether a change that has failed on this thread may be repeated later, on another. */
+    /** Returns whether a failed write may be replayed later on another thread. */
     default boolean allowsReplay() {
       return true;
     }
@@ -77,7 +77,7 @@ public interface Writes {
     @Nullable Object send() throws E;
   }
 
-  /** What a read has to wait for. */
+  /** Unconfirmed writes or revocations that a read has to wait for. */
   interface Pending {
     boolean isDone();
 
@@ -85,22 +85,21 @@ public interface Writes {
     CompletableFuture<Boolean> settled();
   }
 
-  /** Whether no read has anything to wait for. */
+  /** Returns whether no write or revocation is unconfirmed. */
   boolean isIdle();
 
-  /** Whether a background put within a range is unconfirmed, so that a write could overtake it. */
+  /** Returns whether a range has an unconfirmed background put, which a write could overtake. */
   boolean hasBackgroundPut(KeyRange range);
 
   /**
-   * Whether a background or failed write could still replace or remove a key's value. It spares
-   * only the puts that it knows of, so a put must then pass through here even while protection is
-   * off.
+   * Returns whether a background or failed write could still change a key. If so, a put must go
+   * through this interface even while protection is off, or that write could undo it.
    */
   boolean mayChange(KeyRange key);
 
   /**
-   * Whether a put has to revoke leases. It need not if its value outlives the loads in progress,
-   * because their fills find that value and give up.
+   * Returns whether a put has to revoke leases. It need not if its value outlives the loads in
+   * progress, because their fills find that value and give up.
    *
    * @param timeToLive null, zero or negative for no expiry
    */
@@ -128,12 +127,12 @@ public interface Writes {
   void evict(Change change);
 
   /**
-   * Evicts what the unconfirmed writes of direct deleters cover through another deleter, without
-   * waiting for the commands in progress. For a connection that is stuck at shutdown.
+   * Resends unconfirmed writes as evictions on a spare connection, if the usual one is stuck at
+   * shutdown. It skips custom writers, and does not wait for the commands in progress.
    */
   CompletableFuture<?> finishWith(Deleter spare);
 
-  /** Fences the loads in progress in the background, and leaves values alone. */
+  /** Revokes the leases of running loads in the background, and deletes no values. */
   Pending fence(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own);
 
   default Pending fence(Change change) {

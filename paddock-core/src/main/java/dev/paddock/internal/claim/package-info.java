@@ -3,7 +3,7 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * What Paddock's own integrations use to run the engine over an application's keys and values.
+ * The internal API through which integrations run the engine over an application's keys and values.
  *
  * <p>A {@code Grant} permits one load, and {@code Writes} orders and replays the application's
  * writes.

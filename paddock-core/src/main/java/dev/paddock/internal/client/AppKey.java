@@ -22,23 +22,23 @@ public interface AppKey<V> {
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Hit<V>(@Nullable V value, byte[] bytes, @Nullable Duration timeToLive) {}
 
-  /** Who can share a load of the key. */
+  /** The callers that can share a load of the key. */
   enum Reach {
     FLEET,
-    /** This process, because Redis has failed the caller's read. */
+    /** Only callers in this process, because the read from Redis failed. */
     OUTAGE,
-    /** This process, because the value in Redis is of no use. */
+    /** Only callers in this process, because the value in Redis is unusable. */
     PROCESS,
     /** Nobody. Only the load limit applies. */
     CALLER
   }
 
-  /** The application's value, where {@link Placement#SIGNALLED} keeps it from the engine. */
+  /** Access to a value that the engine cannot read itself; see {@link Placement#SIGNALLED}. */
   interface Signals<V> {
-    /** Reads it again. A failure is a miss, like the caller's first read. */
+    /** Reads the value again. A failure counts as a miss. */
     @Nullable Found<V> readAgain();
 
-    /** Whether a granted load should read first. The engine also grants keys that have a value. */
+    /** Returns whether to read again before loading, since a grant does not prove a miss. */
     default boolean mayBeStored(Claim claim, Grant grant) {
       return true;
     }
@@ -51,15 +51,15 @@ public interface AppKey<V> {
 
   Cache<?, ?> engine();
 
-  /** Identifies the key within this process, whichever front reaches it. */
+  /** Identifies the key within this process, for annotations and cache-asides alike. */
   Object id();
 
-  /** Asked before each claim. */
+  /** Returns who can share the load. It is called before each claim, and may change. */
   Reach reach();
 
   byte[] engineKey();
 
-  /** Whether the application has asked for an exception after {@code maxWait}. */
+  /** Returns whether the application has set {@code maxWait}, and so expects its exception. */
   boolean hasMaxWait();
 
   /** Returns null if the engine's key holds the value itself. */
@@ -67,18 +67,15 @@ public interface AppKey<V> {
     return null;
   }
 
-  /**
-   * Returns the caller's own instance of what another load has stored or signalled, if any. Throws
-   * if that is unreadable.
-   */
+  /** Decodes another load's value, or rereads after its signal. Throws if it is unreadable. */
   @Nullable Found<V> decode(byte[] bytes);
 
-  /** The stored bytes that the caller's read could not decode. */
+  /** Returns the stored bytes that the caller could not deserialize, if any. */
   default byte @Nullable [] unreadable() {
     return null;
   }
 
-  /** The stored bytes that the caller has read and rejected. Asked once. */
+  /** Returns the stored bytes that the caller has read and rejected. It is called once. */
   default byte @Nullable [] replaces() {
     return null;
   }
@@ -91,19 +88,19 @@ public interface AppKey<V> {
     return false;
   }
 
-  /** Whether the value of a transaction that has evicted the key is filled after its commit. */
+  /** Returns whether the loaded value is stored only after the caller's transaction commits. */
   default boolean storesAtCommit() {
     return false;
   }
 
-  /** Whether that commit first evicts or puts the key, and so removes any other load's value. */
+  /** Returns whether the commit first evicts or puts the key, which removes other loads' values. */
   default boolean changesAtCommit() {
     return false;
   }
 
   /**
-   * Returns the step that evicts the key. A transaction may keep it, so it holds nothing of the
-   * call. It blocks only for a caller that does.
+   * Returns a task that evicts the key, and blocks only for a blocking caller. A transaction may
+   * retain the task, so it must not refer to the call's arguments or value.
    */
   default Runnable removal() {
     return () -> {};
@@ -125,17 +122,17 @@ public interface AppKey<V> {
     }
   }
 
-  /** Starts work in the engine. This thread may then send its commands until it is done. */
+  /** Starts engine work, whose Redis commands this thread may send until {@code done} is true. */
   default <T extends @Nullable Object> T send(Supplier<T> work, Predicate<T> done) {
     return work.get();
   }
 
-  /** Starts a claim. If this cancels it, the next one is made with the {@link #reach} of then. */
+  /** Starts a claim. If it is cancelled, the loop claims again with the current {@link #reach}. */
   default Claim claim(Supplier<Claim> claim, boolean blocking, boolean refresh) {
     return send(claim, sent -> !blocking || sent.answer().isDone());
   }
 
-  /** Whether an asynchronous method that may start by now starts on this thread. */
+  /** Returns whether an asynchronous method may start on this thread if its claim is answered. */
   default boolean mayLoadHere() {
     return false;
   }

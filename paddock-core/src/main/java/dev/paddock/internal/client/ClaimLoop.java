@@ -28,15 +28,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one caller does after its miss: it claims the key until it has another caller's value, a
- * failure that is passed on, or a load of its own. The engine decides how long each claim waits.
+ * Handles one caller's miss. It claims the key until it gets another caller's value or failure, or
+ * a load of its own. The engine decides how long each claim waits.
  *
  * <p>{@link #claim} and {@link #next} hold all decisions and never block. {@link #get} and {@link
  * #retrieve} only run them.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ClaimLoop<V> {
-  /** After so many waits that end with a value that is of no use, or too late, a caller loads. */
+  /** After this many waits without a usable value, a caller loads for itself. */
   private static final int MAX_VAIN_WAITS = 2;
 
   private static final int MAX_CLAIMS = MAX_VAIN_WAITS + 2;
@@ -46,9 +46,7 @@ public final class ClaimLoop<V> {
     @Nullable V load(OpenLoad load) throws E;
   }
 
-  /**
-   * Another caller's failure, under {@code coolDown} or an overloaded source. A front unwraps it.
-   */
+  /** Wraps another caller's failure, which is shared during a failure backoff or an overload. */
   public static final class PassedOn extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -61,7 +59,7 @@ public final class ClaimLoop<V> {
     }
   }
 
-  /** The caller's own load, or else its answer. */
+  /** Holds either a load for the caller to run, or the value to return. */
   private record Step<V>(@Nullable OpenLoad load, @Nullable V value) {}
 
   private final AppKey<V> key;
@@ -75,23 +73,22 @@ public final class ClaimLoop<V> {
   private int claims;
   private int vainWaits;
 
-  /** Whether the claims wait for no other load. */
+  /** Whether the caller has stopped waiting for other callers' loads. */
   private boolean alone;
 
-  /** Whether the caller's transaction has evicted the key. */
   private boolean evicted;
 
   /** Whether the claim is only for a permit. */
   private boolean unshared;
 
-  /** Stored bytes that were of no use, and that this caller's value replaces. */
+  /** Stored bytes that this caller cannot use, and that its value may replace. */
   private byte @Nullable [] useless;
 
   /**
    * Prepares a call.
    *
    * @param parent the load whose method makes this call, if any
-   * @param hit makes it an early refresh. The caller gets this value unless it stores a new one
+   * @param hit the cached value in an early refresh, which is returned unless a new one is stored
    */
   public ClaimLoop(
       AppKey<V> key,
@@ -108,7 +105,7 @@ public final class ClaimLoop<V> {
     this.useless = key.replaces();
   }
 
-  /** Returns null if the caller may load without asking. */
+  /** Claims the key or a permit. Returns null if the caller needs neither. */
   private @Nullable Claim claim(boolean blocking) {
     Reach reach = key.reach();
     unshared |= hit == null && (reach == Reach.CALLER || claims++ == MAX_CLAIMS);
@@ -155,7 +152,7 @@ public final class ClaimLoop<V> {
         : coordinator.claimInPlaceOf(name, blocking, useless, claimant);
   }
 
-  /** Takes a claim that has ended. Returns null to claim again, or throws the caller's answer. */
+  /** Acts on a completed claim. Returns null to claim again, and throws if the call must fail. */
   private @Nullable Step<V> next(@Nullable Claim claim, boolean blocking) {
     if (claim == null) {
       return load(null, blocking);
@@ -177,7 +174,7 @@ public final class ClaimLoop<V> {
       failure = passed.otherwise();
       alone = true;
     } else if (answer instanceof Claim.Failure passed) {
-      // Behind a signal, it may be another tenant's.
+      // Under a signal key, the exception may be another tenant's, so it stays hidden.
       throw key.signals() == null
           ? new PassedOn(passed.thrown())
           : new LoadFailedException(
@@ -207,8 +204,8 @@ public final class ClaimLoop<V> {
   }
 
   /**
-   * The caller's own read was a miss, so without Paddock it would not see a failure here. The next
-   * load's value would be no more readable, so it waits for none.
+   * Decodes another caller's value. A failure is swallowed, because this caller would only have
+   * missed without Paddock. It then stops waiting, as the next value would be unreadable too.
    */
   private AppKey.@Nullable Found<V> decode(byte[] bytes) {
     try {
@@ -219,21 +216,19 @@ public final class ClaimLoop<V> {
     }
   }
 
-  /** Whether a value that has been stored since the miss may lack the caller's own change. */
+  /** Returns whether another caller's value could lack this caller's uncommitted change. */
   private boolean needsOwnLoad() {
     return evicted || coordinator.needsOwnLoad(key.engineKey(), caller.get());
   }
 
-  /** Paddock's own exceptions reach only applications that have configured what causes them. */
+  /** Returns whether the application has set the option that causes one of Paddock's exceptions. */
   private boolean isAskedFor(Throwable failure) {
     return (failure instanceof TooManyLoadsException && config.loadLimit() != null)
         || (failure instanceof FillTimeoutException && (key.hasMaxWait() || unshared))
         || (failure instanceof LoadFailedException && !config.coolDown().isZero());
   }
 
-  /**
-   * An interrupted caller runs its method with the flag set, and must not take the lease for that.
-   */
+  /** Handles a cancelled claim. An interrupted caller runs its method without taking the lease. */
   private @Nullable Step<V> withdrawn() {
     if (unshared) {
       throw new PaddockInterruptedException("interrupted while waiting for a load permit", null);
@@ -282,7 +277,7 @@ public final class ClaimLoop<V> {
     return old == null ? value : old.value();
   }
 
-  /** Without Paddock a refresh would have been a hit, so its failure does not reach the caller. */
+  /** Returns the hit that replaces a failed refresh's exception, or null to throw it. */
   private AppKey.@Nullable Hit<V> hiding(OpenLoad load, Throwable failure) {
     return failure instanceof VirtualMachineError
             || failure.getCause() instanceof VirtualMachineError
@@ -290,7 +285,7 @@ public final class ClaimLoop<V> {
         : fallback(load);
   }
 
-  /** Waits and loads on this thread. */
+  /** Returns the value, blocking this thread while it waits or loads. */
   public <E extends Throwable> @Nullable V get(Loader<V, E> loader) throws E {
     Step<V> step = null;
     while (step == null) {
@@ -323,7 +318,7 @@ public final class ClaimLoop<V> {
   }
 
   /**
-   * Waits without a thread.
+   * Returns the value asynchronously, and holds no thread while it waits.
    *
    * @param left completes when nobody wants the result any longer
    */

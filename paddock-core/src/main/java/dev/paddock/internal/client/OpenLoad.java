@@ -26,9 +26,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One caller's own load, from its grant until it is filled, skipped or failed. The loads whose
- * methods a thread is inside form a chain, by which nested calls and writes of a key are
- * recognized.
+ * One caller's load, from its grant until it is filled, skipped or failed. Each load links to the
+ * load that encloses it, so that nested reads and writes of the same key can be detected.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class OpenLoad {
@@ -40,18 +39,16 @@ public final class OpenLoad {
 
   private static final ThreadLocal<@Nullable OpenLoad> CURRENT = new ThreadLocal<>();
 
-  /** The application's code. */
   public interface Method<T extends @Nullable Object, E extends Throwable> {
     @Nullable T run() throws E;
   }
 
-  /** What a load's grant is for. */
   enum Kind {
     MISS,
     /** A miss in a transaction that has evicted the key. */
     EVICTED,
     REFRESH,
-    /** The load limit alone. */
+    /** An unshared load, which only needs a permit of the load limit. */
     PERMIT,
     /** The engine runs the load itself, so there is no grant. */
     LOADER
@@ -68,12 +65,12 @@ public final class OpenLoad {
   private volatile boolean deferred;
   private volatile boolean changedItsKey;
 
-  /** A call of its method was refused for a refresh's sake, so its result may be a fallback. */
+  /** Whether a nested call was refused during a refresh, so the result must not be stored. */
   private volatile boolean abandoned;
 
   private volatile @Nullable CompletableFuture<Fill> filled;
 
-  /** The put of a nested call for the same key, which counts if this load stores nothing. */
+  /** The put of a nested call for the same key. It runs only if this load stores nothing. */
   public volatile @Nullable Runnable nestedPut;
 
   OpenLoad(
@@ -102,20 +99,20 @@ public final class OpenLoad {
     return CURRENT.get();
   }
 
-  /** Whether this thread is inside so many loads that the stack has no room to protect more. */
+  /** Returns whether loads are nested so deeply that protecting more could overflow the stack. */
   public static boolean isDeep() {
     return LoadDepth.get() >= MAX_DEPTH;
   }
 
   /**
-   * Whether a miss on this thread runs its method directly and then makes a plain put. A call that
-   * needs a permit remains a load, so only the first one under each limit costs more stack.
+   * Returns whether a deeply nested miss skips protection, and just runs its method and a put. A
+   * call that still needs a permit is protected, which happens once for each load limit.
    */
   public static boolean goesThrough(Cache<?, ?> engine) {
     return isDeep() && !Coordinator.of(engine).needsPermit();
   }
 
-  /** Returns the outermost running load of a key in a chain, for which a claim would wait. */
+  /** Returns the outermost enclosing load of a key. A claim for that key would wait for itself. */
   public static @Nullable OpenLoad find(Object id, @Nullable OpenLoad innermost) {
     OpenLoad found = null;
     for (OpenLoad load = innermost; load != null; load = load.parent) {
@@ -124,10 +121,7 @@ public final class OpenLoad {
     return found;
   }
 
-  /**
-   * Whether a read must miss, because the refresh or confirming load around it would otherwise
-   * store the old value again.
-   */
+  /** Returns whether this thread is refreshing or confirming a key, so nested reads must miss. */
   public static boolean isReplacing(Supplier<Object> id) {
     OpenLoad load = CURRENT.get() == null ? null : find(id.get(), CURRENT.get());
     return load != null
@@ -135,8 +129,8 @@ public final class OpenLoad {
   }
 
   /**
-   * Ends the early refresh that a claim is nested in, if the claim has to wait. Its caller has a
-   * value, and must not queue for a load limit. The loads in between store nothing either.
+   * Abandons an enclosing early refresh if this claim has to wait. The refreshing caller already
+   * has a value, and must not queue for a permit. The loads in between store nothing either.
    */
   static Claim unlessRefreshWaits(Claim claim, @Nullable OpenLoad innermost) {
     List<OpenLoad> chain = new ArrayList<>(0);
@@ -160,7 +154,7 @@ public final class OpenLoad {
     }
   }
 
-  /** Returns the grants of the loads that this thread is inside, which its writes do not fence. */
+  /** Returns the grants of this thread's running loads, which its own writes must not revoke. */
   public static List<Grant> grants() {
     List<Grant> grants = new ArrayList<>(0);
     for (OpenLoad load = CURRENT.get(); load != null; load = load.parent) {
@@ -171,7 +165,7 @@ public final class OpenLoad {
     return grants;
   }
 
-  /** Notes a write of a key that may be unable to spare the lease of this thread's own load. */
+  /** Records that this thread wrote a key that it is loading, which may have revoked its lease. */
   public static void onChange(Object id) {
     OpenLoad load = find(id, CURRENT.get());
     if (load != null) {
@@ -179,14 +173,12 @@ public final class OpenLoad {
     }
   }
 
-  /**
-   * Returns the scope in which calls count as nested in a load, or in this thread's if it is null.
-   */
+  /** Returns the scope that shares a load's permits, or this thread's scope if it is null. */
   public static Executor scopeOf(@Nullable OpenLoad load) {
     return load == null ? LoadLimit.currentScope() : load.scope;
   }
 
-  /** Runs a task in a scope, which stays on this thread. */
+  /** Runs a task inside a scope, on the calling thread. */
   @SuppressWarnings({"unchecked", "NullAway"}) // It returns and throws only what the task does.
   public static <T extends @Nullable Object, E extends Throwable> T within(
       Executor scope, Method<T, E> task) throws E {
@@ -220,9 +212,7 @@ public final class OpenLoad {
     }
   }
 
-  /**
-   * Says that the method has its outcome, so that work which it has left behind is not part of it.
-   */
+  /** Marks the method as finished, so its leftover background work no longer counts as nested. */
   public void returned() {
     running = false;
   }
@@ -231,7 +221,7 @@ public final class OpenLoad {
     return key.engine();
   }
 
-  /** Whether it has a grant for its key, through which it can store a value and answer waiters. */
+  /** Returns whether this load may store its value and share it with waiters. */
   public boolean isGranted() {
     return kind != Kind.PERMIT && kind != Kind.LOADER;
   }
@@ -240,17 +230,17 @@ public final class OpenLoad {
     return requireNonNull(grant);
   }
 
-  /** Whether its method has written its own key, so that its result is the later write. */
+  /** Returns whether the method has put or evicted the key that it is loading. */
   public boolean changedItsKey() {
     return changedItsKey;
   }
 
-  /** Whether its caller's transaction has evicted the key. */
+  /** Returns whether the caller's transaction has evicted the key. */
   public boolean followsEviction() {
     return kind == Kind.EVICTED;
   }
 
-  /** Returns what has become of its value, or null if it has offered none. */
+  /** Returns the outcome of storing the value, or null if that has not been attempted. */
   public @Nullable CompletableFuture<Fill> filled() {
     return filled;
   }
@@ -295,7 +285,7 @@ public final class OpenLoad {
   }
 
   /**
-   * Lets the application store the value and signals that. Undoes it if the lease was revoked.
+   * Runs the application's write and notifies waiters. Evicts the value if the lease was revoked.
    *
    * @param write returns whether it has written
    */
@@ -307,7 +297,7 @@ public final class OpenLoad {
     }
   }
 
-  /** As {@link #signal}, after the application's write. */
+  /** Works like {@link #signal}, for a write that the application has already made. */
   public void confirm(boolean written) {
     Fill outcome = announce().join();
     if (written && outcome == Fill.REFUSED) {
@@ -322,7 +312,7 @@ public final class OpenLoad {
         key.send(() -> requireNonNull(key.signals()).announce(grant()), CompletableFuture::isDone));
   }
 
-  /** Keeps a value that may be outdated from the cache and from the callers that wait for it. */
+  /** Discards a value that may be outdated, so it is neither stored nor shared with waiters. */
   public CompletableFuture<Fill> refuse() {
     return ends(grant().skip().thenApply(skipped -> Fill.REFUSED));
   }
@@ -339,12 +329,12 @@ public final class OpenLoad {
     grant().defer(COMMIT_WAIT);
   }
 
-  /** Ends a load that has offered no value, and returns its permit. */
+  /** Ends the load and releases its permit, unless its value is already being stored. */
   public CompletableFuture<?> skip() {
     return end(Grant::skip);
   }
 
-  /** Ends the load when its call ends, unless its value is on its way or waits for a commit. */
+  /** Ends the load with its call, unless its value is being stored or is waiting for a commit. */
   CompletableFuture<?> close(@Nullable Throwable failure, boolean callerLeft) {
     running = false;
     if (failure == null || abandoned) {

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commit rule, for a load that may read a row which its transaction has not committed.
+ * Keeps the cache correct after a load that may read a row which its transaction has not committed.
  *
  * <p>Without Paddock, every caller that misses stores its value, and the last one wins. With it,
  * one load's value keeps the others' out. That is wrong if the two loads see different rows, and
@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>evicts at a rollback, because it has stopped the loads that would have repaired the key.
  * </ol>
  *
- * <p>None of this is needed if the eviction and the put both wait for the commit.
+ * <p>The load still takes the lease first, because no eviction could stop a plain put. It stores
+ * its value, or a long transaction would run its query at every read. Steps 2 and 3 can also remove
+ * another caller's put. None of this is needed if the eviction and the put both wait for the
+ * commit.
  *
  * <p>On a key in doubt, any read-write transaction may have changed the row, but most have not. If
  * they all evicted, those of a herd would keep removing each other's values. So:
@@ -48,7 +51,7 @@ final class UncommittedLoad {
   private final boolean evicted;
   private final boolean blocking;
 
-  /** Whether a rollback has to evict. It is all that the transaction keeps of this load. */
+  /** Whether a rollback must evict the key. The transaction retains this flag, not the load. */
   private final AtomicBoolean mayStay = new AtomicBoolean(true);
 
   /** Completes with whether the fill has led to an eviction that the caller has yet to await. */
@@ -96,7 +99,7 @@ final class UncommittedLoad {
     };
   }
 
-  /** Whether a value that the application would write itself has to give way to a stored one. */
+  /** Returns whether another value was stored first, so the application must skip its write. */
   boolean isOvertaken(AppKey.Signals<?> signals) {
     return evicted && signals.readAgain() != null;
   }
@@ -139,7 +142,7 @@ final class UncommittedLoad {
     }
   }
 
-  /** As {@link #afterFill}, for a value that the application writes itself. */
+  /** Works like {@link #afterFill}, for a value that the application writes itself. */
   void afterSignal(boolean written) {
     ended(evicted && !written, false);
   }
@@ -151,7 +154,7 @@ final class UncommittedLoad {
     }
   }
 
-  /** Says that the load stores nothing before its transaction has ended. */
+  /** Cancels the eviction at rollback, because nothing is stored before the transaction ends. */
   void storesNothing() {
     mayStay.set(false);
   }

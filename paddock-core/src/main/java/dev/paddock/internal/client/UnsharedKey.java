@@ -7,9 +7,7 @@ package dev.paddock.internal.client;
 import dev.paddock.Cache;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A key whose load is neither shared nor stored by the engine, so that only its load limit applies.
- */
+/** A key whose load the engine neither shares nor stores. Only the load limit applies. */
 public record UnsharedKey<V>(Cache<?, ?> engine, Object id) implements AppKey<V> {
   @Override
   public Reach reach() {

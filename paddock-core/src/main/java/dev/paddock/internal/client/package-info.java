@@ -3,9 +3,9 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * The one client of the claim protocol. A front says how to reach the application's value in an
- * {@link dev.paddock.internal.client.AppKey}, and {@link dev.paddock.internal.client.ClaimLoop}
- * does the rest.
+ * The caller's side of the claim protocol. An integration describes how to reach the application's
+ * value in an {@link dev.paddock.internal.client.AppKey}, and {@link
+ * dev.paddock.internal.client.ClaimLoop} does the rest.
  *
  * <p>An {@code OpenLoad} is a grant until it is filled, skipped or failed. {@code Placement} says
  * whether the engine stores the value itself or only signals it. {@code UncommittedLoad} holds the

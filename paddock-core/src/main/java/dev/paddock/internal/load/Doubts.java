@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of one cache that are <em>in doubt</em>, because something deletes them without stopping
- * their loads. A delete during a load leaves no trace, so an earlier one has to stand for it.
- * Thread-safe.
+ * their loads. A delete during a load leaves no trace, so a key that was deleted once is assumed to
+ * be deleted again. Thread-safe.
  */
 public final class Doubts {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
@@ -42,13 +42,13 @@ public final class Doubts {
     this.setting = RawValues.confirmLoads(cache.config());
   }
 
-  /** Takes the store's reason for a load. */
+  /** Puts a key in doubt if the store reports that it was deleted without Paddock. */
   void notice(StoreKey key, Reason reason) {
     if (setting == ConfirmLoads.AUTO
         && (reason == Reason.UNSEEN_DELETE || reason == Reason.REPEATED_DELETES)) {
       deletes.put(key, engine.env().nanoTime());
       if (anyNoticed.compareAndSet(false, true)) {
-        // No warning: a clear that overlaps a load can look the same, and a full Redis is no fault.
+        // Only INFO, because a clear during a load or an eviction by Redis looks the same.
         LOGGER.log(System.Logger.Level.INFO, "Cache " + cacheName + ": " + note());
       }
     }
@@ -79,10 +79,7 @@ public final class Doubts {
         || (noticed != null && engine.env().nanoTime() - noticed < DOUBT_NANOS);
   }
 
-  /**
-   * Whether a caller may have changed the row and deleted the key itself, so that no other load
-   * sees what its own would.
-   */
+  /** Returns whether the caller's transaction may have changed the row and deleted the key. */
   public boolean needsOwnLoad(StoreKey key, Claimant caller) {
     return caller.mayWrite() && isInDoubt(key);
   }

@@ -16,16 +16,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Applies {@link ConfirmLoads} to the fills of one cache: which leave a receipt, and which store a
- * value that has to be confirmed. The store does the rest. Thread-safe.
+ * Applies {@link ConfirmLoads} to one cache's fills. A <em>receipt</em> is a small key that expires
+ * just before its value, so a receipt without a value reveals a delete. Thread-safe.
+ *
+ * <p>A put leaves no receipt, and an eviction through Paddock removes it. Hits do not touch it, so
+ * it can be lost to Redis's eviction policy, or expire before a value with a time to idle.
  */
 final class Receipts {
   /** How many receipts of loads without waiters may exist at a time. */
   private static final int BUDGET = 1_000;
 
-  /**
-   * How much sooner than its value a receipt expires, so that an expiry never looks like a delete.
-   */
+  /** A receipt expires this long before its value, so an expiry never looks like a delete. */
   private static final long LEAD_MILLIS = 100;
 
   private static final long LONGEST_MILLIS = TimeUnit.DAYS.toMillis(30);
@@ -75,7 +76,7 @@ final class Receipts {
         fill.key(), fill.owner(), fill.entry(), fill.ttlMillis(), receipt, millis);
   }
 
-  /** The key exists during a refresh or a confirming load, so their fills notice a delete. */
+  /** Returns whether a delete during this load would go unnoticed, as its key had no value. */
   private boolean needsConfirmation(LoadAttempt<?, ?> load) {
     return load.flight.mode == FlightMode.OWN
         || load.reason == Reason.UNSEEN_DELETE

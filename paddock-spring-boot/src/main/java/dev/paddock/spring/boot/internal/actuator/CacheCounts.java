@@ -43,7 +43,7 @@ final class CacheCounts implements PaddockListener {
     private final LongAdder avoided = new LongAdder();
     private final LongAdder waits = new LongAdder();
 
-    /** The waits that ended with a value, or that the caller or a switch has cut short. */
+    /** The waits that were not wasted: they ended with a value, or were cancelled. */
     private final LongAdder excusedWaits = new LongAdder();
 
     private final LongAdder waitNanos = new LongAdder();

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What one cache has done in this process, while it was protected or observed.
+ * One cache's statistics in this process, collected while it was protected or observed.
  *
  * @param avoided misses that another caller's load answered
  * @param avoidable observed loads that protection would have avoided
@@ -67,7 +67,7 @@ record Figures(
     return Duration.ofNanos(loadNanos / Math.max(1, loads)).truncatedTo(ChronoUnit.MILLIS);
   }
 
-  /** The names are JSON fields of the endpoint. */
+  /** Returns the statistics, keyed by the endpoint's JSON field names. */
   Map<String, Object> describe() {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("calls", calls);

@@ -44,13 +44,13 @@ import org.springframework.lang.Nullable;
 
 /**
  * The actuator endpoint {@code paddock}: the settings and the report of this process's caches, the
- * protection switch, and invalidation by hand.
+ * protection switch, and manual invalidation.
  *
  * <pre>
  * GET    /actuator/paddock                  all caches
  * GET    /actuator/paddock/{cache}          one of them
  * POST   /actuator/paddock[/{cache}]        switch, with {"protection": "on|observe|off"}
- * DELETE /actuator/paddock/{cache}?key=42   one key, as the endpoint and Redis show it
+ * DELETE /actuator/paddock/{cache}?key=42   one key, without the cache's prefix
  * DELETE /actuator/paddock/{cache}?tag=eu   all values with a tag
  * DELETE /actuator/paddock/{cache}?all=true the whole cache
  * </pre>
@@ -126,7 +126,7 @@ public final class PaddockEndpoint {
     return all;
   }
 
-  /** Describes one cache; null, which is answered with 404, if there is none of that name. */
+  /** Describes one cache. Returns null, and so 404, if the name is unknown. */
   @ReadOperation
   public @Nullable Map<String, Object> one(@Selector String cache) {
     CacheReport found = Reports.of(beans, cache);
@@ -192,7 +192,7 @@ public final class PaddockEndpoint {
     }
   }
 
-  /** Invalidates one key, the values with one tag, or all. */
+  /** Invalidates one key, one tag or a whole cache. An adopted cache accepts only a key. */
   @DeleteOperation
   public WebEndpointResponse<Map<String, Object>> invalidate(
       @Selector String cache, @Nullable String key, @Nullable String tag, @Nullable Boolean all) {
@@ -227,7 +227,7 @@ public final class PaddockEndpoint {
           Map.of("error", "the store does not answer: repeat the request"),
           WebEndpointResponse.STATUS_SERVICE_UNAVAILABLE);
     } catch (IllegalArgumentException | IllegalStateException | ClassCastException e) {
-      // A tag or key that is too long, a cache without tags, or with a key format of its own.
+      // The tag or key is too long, or the cache has no tags or has a custom key format.
       throw new InvalidEndpointRequestException(
           "it can't be invalidated", String.valueOf(e.getMessage()));
     }

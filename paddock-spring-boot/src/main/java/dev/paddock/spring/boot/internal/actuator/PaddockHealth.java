@@ -34,7 +34,7 @@ public record PaddockHealth(String status, Map<String, Object> details) {
   public static final String DEGRADED = "DEGRADED";
   static final String OUT_OF_SERVICE = "OUT_OF_SERVICE";
 
-  /** How long a failure counts. Most commands succeed in a cluster that has lost one primary. */
+  /** How long a failure degrades health, even if commands to other shards succeed meanwhile. */
   private static final Duration RECENT = Duration.ofSeconds(10);
 
   private static final Duration OUTBOX_LAG = Duration.ofSeconds(30);

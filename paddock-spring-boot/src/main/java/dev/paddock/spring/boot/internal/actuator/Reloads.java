@@ -23,16 +23,16 @@ final class Reloads {
 
   private record Id(String cache, String key) {}
 
-  /** The time from the end of one load to the end of the next, and whether that had waiters. */
+  /** The time between the ends of two loads, and whether the second load had waiters. */
   private record Reload(long nanos, boolean awaited) {}
 
-  /** The newest reload comes first. */
+  /** A key's recent reloads, newest first. */
   private record History(String cache, long loadedNanos, List<Reload> reloads) {
     History after(long startNanos, long endNanos, boolean waited) {
       if (startNanos - loadedNanos > 0) {
         return with(endNanos, new Reload(endNanos - loadedNanos, waited), 0);
       }
-      // Another caller of the latest load.
+      // This event belongs to the load that is already recorded.
       return waited && !reloads.isEmpty() && !reloads.get(0).awaited
           ? with(loadedNanos, new Reload(reloads.get(0).nanos, true), 1)
           : this;
@@ -48,7 +48,7 @@ final class Reloads {
 
   private final LongSupplier clock;
 
-  /** Only keys that have had a waiter. Racing updates come from one load, so either may win. */
+  /** The keys that have had a waiter. Racing updates come from one load, so either may win. */
   private final LruMap<Id, History> keys = new LruMap<>(MAX_KEYS);
 
   Reloads(LongSupplier clock) {
@@ -75,7 +75,7 @@ final class Reloads {
     }
   }
 
-  /** Whether most recent loads of one of a cache's keys followed an expiry, and had waiters. */
+  /** Returns whether callers have repeatedly waited for one of a cache's keys after it expired. */
   boolean awaitExpiries(String cache, Duration shortestTtl) {
     long ttlNanos = TimeUnit.NANOSECONDS.convert(shortestTtl);
     return keys.values().stream()

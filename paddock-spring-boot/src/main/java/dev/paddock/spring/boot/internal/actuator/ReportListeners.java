@@ -8,7 +8,7 @@ import dev.paddock.HotKeys;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Listeners cost an event per call, so these are imported only where the report is read. */
+/** The listeners behind the report. They cost an event per call, so they are imported on demand. */
 public final class ReportListeners {
   @Bean
   @ConditionalOnMissingBean

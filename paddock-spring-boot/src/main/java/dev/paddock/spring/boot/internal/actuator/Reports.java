@@ -56,7 +56,7 @@ final class Reports {
     return reports.all(reports.modes.renames()::reportedName);
   }
 
-  /** Returns one of those reports, or else that of one renamed cache. */
+  /** Returns the report for a listed name or a renamed cache's actual name, or null. */
   static @Nullable CacheReport of(ConfigurableListableBeanFactory beans, String name) {
     CacheReport listed = of(beans).get(name);
     return listed != null ? listed : new Reports(beans).all(UnaryOperator.identity()).get(name);
@@ -86,7 +86,7 @@ final class Reports {
     return all;
   }
 
-  /** Properties do not apply to a cache that was built in code, which has no {@code name}. */
+  /** Reports on one of Paddock's own caches. One built in code has no name, and gets no advice. */
   private CacheReport own(Paddock paddock, Cache<?, ?> cache, @Nullable String name) {
     CacheConfiguration<?, ?> config = cache.configuration();
     List<Part> parts = List.of(new Part(paddock, cache));
@@ -100,7 +100,7 @@ final class Reports {
         parts, false, ProtectionMode.ON, CacheOptions.inForce(config), figures, advice);
   }
 
-  /** The engines of one name on several factories share counts, but not observations. */
+  /** Reports on an adopted cache. Its engines share event counts, but not observe-mode counts. */
   private CacheReport adopted(String name, List<Adopted> same, CacheExpiry.@Nullable Known expiry) {
     List<Part> parts =
         same.stream().map(each -> new Part(each.paddock, each.cache.engine())).toList();
@@ -125,7 +125,7 @@ final class Reports {
     ProtectionMode mode = modes.get(name);
     // Paddock does not write the values of a coordinated cache, so it cannot change their TTL.
     Duration changeable = expiry == null || ttl == null || ttl.isZero() ? null : ttl;
-    // The herds of an earlier observation say nothing about a cache that is protected now.
+    // Once a cache is protected, counts from observe mode must not influence the advice.
     Figures basis = mode == ProtectionMode.ON ? whileOn : figures;
     Advice.Subject subject =
         subject(

@@ -20,7 +20,7 @@ import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
  * Registers the meters of the caches that are known at startup. Prometheus sees no increase in a
- * counter that first appears with its first count.
+ * counter that first appears with its first count. Other caches get meters at their first event.
  */
 public final class StartupMeters implements ApplicationListener<ContextRefreshedEvent> {
   private final ConfigurableApplicationContext context;
@@ -45,7 +45,7 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
     }
   }
 
-  /** Returns the adopted and coordinated caches. They count only while their protection is on. */
+  /** Returns the names of the adopted and coordinated caches whose protection is on. */
   private static List<String> applicationCaches(ConfigurableListableBeanFactory beans) {
     ProtectionSwitch protection = beans.getBean(ProtectionSwitch.class);
     if (!(beans.getBean(Protection.class).summary().describe().get("caches")

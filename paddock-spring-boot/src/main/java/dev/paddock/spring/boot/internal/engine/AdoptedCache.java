@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The engine's side of one adopted cache. Several names may share an engine. */
 public record AdoptedCache(
     String name, dev.paddock.Cache<Object, Object> engine, AdoptedOptions options) {
-  /** The TTL with which a key is stored if the application asks for the given one. */
+  /** Returns the TTL to store a key with, after applying Paddock's TTL and jitter properties. */
   public @Nullable Duration timeToLive(byte[] key, @Nullable Duration requested) {
     Duration own = options.timeToLive();
     return coordinator().withJitter(key, own == null ? requested : own);

@@ -54,7 +54,7 @@ public final class AdoptedOptions {
   private static final Map<String, Object> NO_REFRESH =
       Map.of("early-refresh", 0.0, "early-refresh-at", 1.0);
 
-  /** What a coordinated cache does, whatever its properties say. */
+  /** The fixed settings of a coordinated cache, whatever its properties say. */
   private static final Map<String, Object> COORDINATED =
       Map.of("jitter", 0.0, "max-queued-invalidations", 0, "return-when-queued", false);
 
@@ -93,7 +93,7 @@ public final class AdoptedOptions {
     return get(CacheSettings::getConfirmLoads).orElse(ConfirmLoads.AUTO);
   }
 
-  /** The TTL that replaces the application's, or null. */
+  /** Returns the TTL that replaces the application's, or null. */
   public @Nullable Duration timeToLive() {
     return timeToLive;
   }
@@ -136,7 +136,7 @@ public final class AdoptedOptions {
     settings.keySet().removeIf(each -> !NAMES.contains(each) && !OWN_NAMES.contains(each));
     settings.put("confirm-loads", confirmLoads().name().toLowerCase(Locale.ROOT));
     if (!hasMaxWait) {
-      // The engine's timeout never reaches such a caller.
+      // Without max-wait, a caller whose wait times out runs its method.
       settings.replace("otherwise", "fail", "run-method");
     }
     if (coordinated) {

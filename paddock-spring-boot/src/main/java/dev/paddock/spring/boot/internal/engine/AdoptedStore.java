@@ -39,8 +39,8 @@ public final class AdoptedStore {
   private static final Log log = Logs.of(AdoptedStore.class);
 
   /**
-   * Tenants in cache names are common, so further names share their state and meters: those of
-   * their declared name, or else those of {@link #OTHER}.
+   * Limits the number of engines, because cache names often contain a tenant. Further caches share
+   * the engine and meters of their name in the annotation, or else of {@link #OTHER}.
    */
   private static final int MAX_NAMES = 256;
 
@@ -84,7 +84,7 @@ public final class AdoptedStore {
               route.enableSubscriptions(environment);
               return AdoptedForm.open(new FactoryTransport(route, false), environment, options);
             });
-    // Its class reads scripts from the jar, which an eviction on an event loop must not do.
+    // Load this class now: it reads scripts from the jar, which must not block an event loop.
     var unused = new KeyDeleter(this, route);
     this.paddock = new AdoptedWording.OfStore(timeoutAdvice).build(builder.store(store)::build);
     try {
@@ -110,12 +110,12 @@ public final class AdoptedStore {
         connecting, Objects.requireNonNullElse(properties.getConnectTimeout(), STARTUP_WAIT));
   }
 
-  /** Returns what a front keeps for each store. */
+  /** Returns this store's instance of a type, and creates it on first use. */
   public <T> T stateOf(Class<T> type, Function<AdoptedStore, T> create) {
     return type.cast(fronts.computeIfAbsent(type, absent -> create.apply(this)));
   }
 
-  /** Whether one read can cover any keys, and is answered by the primary. */
+  /** Returns whether all keys are on one server, and reads never go to a replica. */
   public boolean readsOnePrimary() {
     return route.server().joinsSlots() && !ReplicaReads.arePossible(factory());
   }
@@ -132,7 +132,7 @@ public final class AdoptedStore {
     return route.factory();
   }
 
-  /** The factory does not say which node has a key, so each slot of a cluster counts by itself. */
+  /** Returns a key's cluster slot, or 0. The factory does not reveal which node owns a slot. */
   public int shardOf(byte[] key) {
     return cluster ? ClusterSlotHashUtil.calculateSlot(key) : 0;
   }
@@ -147,7 +147,7 @@ public final class AdoptedStore {
     return timeoutAdvice;
   }
 
-  /** Returns the fronts that use one of the {@link #caches}. */
+  /** Returns the ways in which the application uses a cache. */
   public Set<Front> frontsOf(AdoptedCache cache) {
     return usersOf(cache.name());
   }
@@ -165,13 +165,13 @@ public final class AdoptedStore {
     return named(name, find(protection.renames().configuredName(name), byName, Front.ADOPTED));
   }
 
-  /** As {@link #cache}, for a cache that has no adopted writer. */
+  /** Works like {@link #cache}, for a cache that has no adopted writer. */
   public @Nullable AdoptedCache coordinated(String name) {
     return named(
         name, find(protection.renames().configuredName(name), coordinated, Front.COORDINATED));
   }
 
-  /** As {@link #cache}. A cache-aside was asked for in code, so {@code adopt} does not apply. */
+  /** Works like {@link #cache}, but ignores {@code adopt}, since code creates a cache-aside. */
   public @Nullable AdoptedCache aside(String name) {
     return route.isRepointed() ? null : named(name, find(name, asides, Front.ASIDE));
   }
@@ -249,7 +249,7 @@ public final class AdoptedStore {
     return closed || route.isRetired();
   }
 
-  /** Closes without making a caller wait. */
+  /** Closes this store in the background. */
   public void retire() {
     if (!closed) {
       closed = true;

@@ -12,9 +12,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The wording for a cache whose values are the application's own. */
+/** Adapts log and error messages to adopted caches, coordinated caches and cache-asides. */
 final class AdoptedWording extends PropertyWording {
-  /** The wording for the engine of such caches. */
+  /** Adapts the messages that concern the whole store. */
   static final class OfStore extends OfEngine {
     private final String timeoutAdvice;
 
@@ -22,7 +22,7 @@ final class AdoptedWording extends PropertyWording {
       this.timeoutAdvice = timeoutAdvice;
     }
 
-    /** Only a customizer can limit this engine's loads. */
+    /** Keeps the Java name {@code maxConcurrentLoads}, because no property sets it here. */
     @Override
     protected String name(String term) {
       return term.equals("maxConcurrentLoads") ? term : super.name(term);
@@ -39,7 +39,7 @@ final class AdoptedWording extends PropertyWording {
   private final Set<Front> fronts;
   private final String timeoutAdvice;
 
-  /** The set of fronts grows if another kind of cache is given the same name. */
+  /** Keeps a live view of {@code fronts}, since another kind of cache may take the same name. */
   AdoptedWording(
       Supplier<String> cache,
       PaddockProperties properties,

@@ -38,9 +38,7 @@ final class ClientFailures {
             || Arrays.stream(failure.getSuppressed()).anyMatch(each -> hasTimeout(each, 1)));
   }
 
-  /**
-   * Returns a new exception of a timeout's type and cause, since callers add to what they catch.
-   */
+  /** Copies a timeout's type and cause, because callers may modify the exceptions they catch. */
   static RuntimeException like(Throwable timeout) {
     Throwable cause = Objects.requireNonNullElse(timeout.getCause(), timeout);
     if (timeout instanceof QueryTimeoutException) {

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one of the application's reads through the engine's circuit breaker. A custom writer or
- * factory may reach another server for each caller, so its reads are always sent. So are those
- * whose caller would fail with them, because they might have succeeded.
+ * factory may reach another server for each caller, so its reads are always sent. A read is also
+ * sent if rejecting it would fail the call, because it might succeed.
  */
 public final class GuardedRead {
   private final Coordinator coordinator;
@@ -96,7 +96,7 @@ public final class GuardedRead {
     }
   }
 
-  /** The probe uses the kind of connection that failed, since another kind may be working. */
+  /** Reports a failed read. A probe uses the same kind of connection, as the other may work. */
   private void onFailure(Throwable failure, boolean reactive) {
     if (ClientFailures.isTimeout(failure)) {
       coordinator.suspectOutage();

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.connection.ReturnType;
 
-/** Deletes single keys through a connection factory. It knows no cache that it could clear. */
+/** Deletes single keys through a connection factory. It does not support clears. */
 public class KeyDeleter extends RedisDeleter {
   public final FactoryRoute route;
   private final boolean replays;
@@ -50,7 +50,7 @@ public class KeyDeleter extends RedisDeleter {
     return FactoryRoute.isOutage(failure);
   }
 
-  /** On the signalled route, only the application knows the shard of a value. */
+  /** Returns whether a command may go to another shard than the application's own write. */
   protected final boolean isOffShard(byte[] key) {
     return (isDirect() && !replays) ? route.server().isOffShard(key) : !route.server().joinsSlots();
   }

@@ -17,10 +17,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache's lease duration and its bounds, without the settings that lose a conflict. A default
- * loses to the cache's own setting, the duration to its bounds, and the floor to the cap.
+ * A cache's lease duration, floor and cap, with conflicts resolved. The cache's own setting
+ * overrides a default, the floor and cap override the duration, and the cap overrides the floor.
  *
- * @param conflicts describes each setting that has lost
+ * @param conflicts describes each setting that was dropped
  */
 record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
   private static final String TIME = "lease-time";
@@ -48,7 +48,7 @@ record LeaseBounds(Map<String, Duration> values, List<String> conflicts) {
             .ifPresent(weakestFirst::add);
       }
     }
-    // Each bit drops one setting, so the first number that fits drops none without need.
+    // Each bit drops one setting, so counting up tries dropping the weakest settings first.
     for (int dropped = 0; ; dropped++) {
       Map<String, Duration> values = new HashMap<>();
       List<Setting> losers = new ArrayList<>();

@@ -79,7 +79,7 @@ public final class ProtectionSwitch
 
   /** A switch at runtime, and the properties at that moment. */
   private record Switch(ProtectionMode mode, Configured then, long sequence) {
-    /** A refresh may take further protection away, but must not undo an operator's switch. */
+    /** Returns the mode. A property refresh may reduce protection, but cannot undo the switch. */
     ProtectionMode get(List<String> names, Configured now) {
       ProtectionMode configured = now.get(names);
       return configured != then.get(names) && configured.compareTo(mode) > 0 ? configured : mode;
@@ -108,7 +108,7 @@ public final class ProtectionSwitch
   }
 
   /**
-   * Makes a cache follow the name in its annotation.
+   * Gives a renamed cache the mode of the name in its annotation.
    *
    * @param needed whether that name has properties or has been switched
    */
@@ -129,7 +129,7 @@ public final class ProtectionSwitch
     }
   }
 
-  /** A cache's own name comes first. */
+  /** Returns a cache's actual name, followed by its names in annotations. */
   private List<String> namesOf(String cache) {
     return Stream.concat(Stream.of(cache), renames.declaredNames(cache).stream()).toList();
   }
@@ -245,7 +245,7 @@ public final class ProtectionSwitch
     }
   }
 
-  /** Whether a cache has been switched by name, and so needs an engine of its own. */
+  /** Returns whether a cache has been switched by name, and so needs an engine of its own. */
   public boolean isSwitched(String cache) {
     return switched.containsKey(cache);
   }
@@ -268,14 +268,14 @@ public final class ProtectionSwitch
       change.run();
       engines.forEach(
           (store, byName) -> byName.forEach((cache, engine) -> apply(store, cache, engine)));
-      // Only now, because a released caller may go on to claim a key of its method's next cache.
+      // Release waiters last, because they may go on to claim a key in another switched cache.
       engines.values().forEach(byName -> byName.values().forEach(Coordinator::releaseWaiters));
     } finally {
       lock.unlock();
     }
   }
 
-  /** A switch at runtime may not have reached the other instances, whose loads rely on leases. */
+  /** Sets an engine's mode. After a runtime switch, writes still revoke other instances' leases. */
   private void apply(AdoptedStore store, String cache, Coordinator engine) {
     ProtectionMode mode = get(cache);
     if (mode == ProtectionMode.ON) {

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The names in annotations, called <em>declared</em> names, for the caches that a manager renames.
- * A tenant manager may turn {@code plans} into {@code north:plans}. Bounded and thread-safe.
+ * A tenant manager may turn {@code plans} into {@code north:plans}. Each tenant normally keeps its
+ * own engine, for separate meters and switches. Bounded and thread-safe.
  */
 public final class Renames {
   private static final int MAX_NAMES = 10_000;
@@ -40,7 +41,7 @@ public final class Renames {
   /**
    * Notes a rename, and returns whether that has changed anything.
    *
-   * @param needed whether to make room for it. Every annotated call teaches its names again
+   * @param needed whether to clear a full map to make room. Later calls add their names again
    */
   boolean add(String declared, String name, boolean needed) {
     if (declaredNames(name).contains(declared)) {
@@ -77,7 +78,7 @@ public final class Renames {
     return requireNonNullElse(origins.getOrDefault(name, NONE).configured, name);
   }
 
-  /** Returns a cache's name in the report and in advice. A property for that name reaches it. */
+  /** Returns a cache's name in the report and in advice, which also works in properties. */
   public String reportedName(String name) {
     Origin origin = origins.get(name);
     return origin == null ? name : requireNonNullElse(origin.configured, origin.declared.get(0));

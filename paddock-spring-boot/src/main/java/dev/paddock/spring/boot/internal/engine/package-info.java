@@ -7,8 +7,8 @@
  *
  * <p>{@code GuardedRead} reports the application's failed reads to the circuit breaker. An error
  * handler can't be asked what it will do, so a cache's reads are rejected only once one of its
- * callers has carried on in this outage. The probe is an EXISTS, because repeating a large read
- * could keep a slow connection busy for good.
+ * callers has survived a failed read in this outage. The probe is an EXISTS, because repeating a
+ * large read could keep a slow connection busy for good.
  *
  * <p>{@code ProtectionSwitch} tells each engine whether its cache is protected, observed or off.
  * {@code Renames} lets properties, the switch and the report follow the name in an annotation.

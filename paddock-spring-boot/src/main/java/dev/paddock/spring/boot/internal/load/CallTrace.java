@@ -28,7 +28,6 @@ public class CallTrace {
 
   public static final String TRACER = "io.micrometer.tracing.Tracer";
 
-  /** The code that loads. */
   public interface Body<T, E extends Exception> {
     @Nullable T run() throws E;
   }
@@ -56,7 +55,7 @@ public class CallTrace {
     return method.run();
   }
 
-  /** The span is current while the method runs, and ends with its result. */
+  /** Starts a method inside a load span, which ends when the method's result completes. */
   public CompletableFuture<@Nullable Object> loadAsync(
       String cache, Supplier<CompletableFuture<@Nullable Object>> method) {
     return method.get();

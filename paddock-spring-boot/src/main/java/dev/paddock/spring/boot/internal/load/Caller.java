@@ -17,7 +17,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
-/** What is known about a call: what it asks for, and what it holds. */
+/** Describes a cached call: its method and arguments, and its connection and transaction state. */
 public final class Caller {
   /** A call of an annotated method. */
   public interface Source {
@@ -65,7 +65,7 @@ public final class Caller {
     this.trace = trace;
   }
 
-  /** Describes the {@code sync} call that is asking a cache to load, or else a call by hand. */
+  /** Describes the current {@code sync} call, or else a direct {@code get(key, Callable)}. */
   public static Caller current(Object loader) {
     Source call = Source.CURRENT.get();
     return call != null
@@ -98,7 +98,6 @@ public final class Caller {
     return rest;
   }
 
-  /** Describes this call to the engine. */
   public Claimant claimant() {
     return new Claimant(
         method instanceof Method ? method : null,

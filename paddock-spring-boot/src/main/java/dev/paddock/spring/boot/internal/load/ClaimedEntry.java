@@ -32,7 +32,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
   /** Whether this thread holds the key's lease from an earlier call in its transaction. */
   private boolean held;
 
-  /** Whether Redis has answered the read, but the transaction may hold no further lease. */
+  /** Whether the value is put without a lease, because the transaction holds too many already. */
   private boolean putsPlainly;
 
   private boolean changesAtCommit;
@@ -45,7 +45,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     this.reach = reach;
   }
 
-  /** Identifies one of a store's keys within this process, whichever front reaches it. */
+  /** Identifies a store's key within this process, for annotations and cache-asides alike. */
   public static Object idOf(Object store, byte[] engineKey) {
     return List.of(store, ByteBuffer.wrap(engineKey));
   }
@@ -91,7 +91,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     if (held) {
       return immediately(put -> ExpectedPut.replaceValue(id, put));
     }
-    // A caller whose wait the switch has ended goes on as it would without Paddock.
+    // If protection was switched off during the wait, put the value as plain Spring would.
     boolean plain =
         putsPlainly || (reach == Reach.FLEET && Coordinator.of(engine).bypass() != null);
     return immediately(plain ? Runnable::run : put -> {});
@@ -108,7 +108,7 @@ public abstract class ClaimedEntry implements ProtectedEntry, AppKey<Object> {
     return CommitRevocations.fenceNow(engine, engineKey());
   }
 
-  /** Says that this key's put will follow another deferred write of the same transaction. */
+  /** Records that the commit will evict or update this key before it puts the loaded value. */
   public final void followDeferredWrite() {
     changesAtCommit = true;
   }

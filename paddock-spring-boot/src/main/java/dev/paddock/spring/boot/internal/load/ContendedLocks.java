@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /** Finds the threads that hold a monitor or lock for which another thread is waiting. */
 final class ContendedLocks {
-  /** One snapshot serves all waiters of a key. */
+  /** How long a snapshot of lock owners is reused, so that all waiters of a key share one. */
   private static final long SNAPSHOT_NANOS = 100_000_000L;
 
   private record Owners(Set<Long> threads, long untilNanos) {}
@@ -32,7 +32,7 @@ final class ContendedLocks {
     return known.threads.contains(thread);
   }
 
-  /** Takes no stack traces, and so does not pause the JVM. It does not see virtual threads. */
+  /** Finds lock owners without stack traces, which would pause the JVM. Misses virtual threads. */
   private static Set<Long> findOwners() {
     try {
       ThreadMXBean threads = ManagementFactory.getThreadMXBean();

@@ -21,8 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The write that becomes a load's fill: the next one of its key on its thread. A transaction-aware
- * cache makes it only after the commit, and the load stays open until then.
+ * Intercepts Spring's put of a loaded value, so that it is stored under the load's lease. A
+ * transaction-aware cache puts only after the commit, and the load stays open until then.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A grant's futures never fail.
 public final class ExpectedPut implements TransactionSynchronization {
@@ -31,9 +31,7 @@ public final class ExpectedPut implements TransactionSynchronization {
     void store(byte[] value, @Nullable Duration timeToLive);
   }
 
-  /**
-   * A thread's deferred puts. They stay bound while a transaction is suspended, as its leases do.
-   */
+  /** A thread's deferred puts. They stay bound while their transaction is suspended. */
   private record Deferred(Map<Object, ExpectedPut> byKey) {}
 
   /** The put that this thread is making for a load. */
@@ -45,7 +43,7 @@ public final class ExpectedPut implements TransactionSynchronization {
   private boolean arrived;
   private boolean committing;
 
-  /** How many of the transaction's puts of the key come before the one that is the fill. */
+  /** How many of the transaction's earlier puts of this key must be skipped. */
   private int outdatedPuts;
 
   private ExpectedPut(Object id, OpenLoad load, Fill fill) {
@@ -94,8 +92,8 @@ public final class ExpectedPut implements TransactionSynchronization {
   }
 
   /**
-   * The loads that this thread is running, and those whose transaction it is committing if a write
-   * may concern them.
+   * Returns the grants that this thread's write must not revoke: those of its running loads, and
+   * those of the transaction that it is committing.
    *
    * @param ranges the engine's keys or patterns that are being written in that store
    */
@@ -119,17 +117,17 @@ public final class ExpectedPut implements TransactionSynchronization {
     return grants;
   }
 
-  /** Whether values that this thread has loaded are waiting for a commit. */
+  /** Returns whether any value that this thread has loaded is waiting for a commit. */
   static boolean anyAwaitsCommit() {
     return !deferred().isEmpty() || CacheTransaction.deferredFills() > 0;
   }
 
-  /** Whether this thread may defer no further load. */
+  /** Returns whether this thread has reached the limit of loads that wait for a commit. */
   static boolean isFull() {
     return deferred().size() >= CacheTransaction.MAX_DEFERRED_LOADS;
   }
 
-  /** Whether this thread's transaction has loaded the key. Ends a load that has been fenced. */
+  /** Returns whether this thread has a deferred load of the key, and ends it if it was revoked. */
   static boolean isStillOpen(Object id) {
     ExpectedPut expected = deferred().get(id);
     boolean open = expected != null && expected.load.grant().isStorable();

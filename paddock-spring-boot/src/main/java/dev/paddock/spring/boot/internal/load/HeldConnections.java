@@ -12,7 +12,7 @@ import org.springframework.util.ClassUtils;
 
 /** Finds out whether the current thread holds a database connection. */
 final class HeldConnections {
-  /** From the resource that open-in-view binds to whether its session has a connection. */
+  /** The chain of getters that finds out whether an open-in-view session has a connection. */
   private static final List<Method> SESSION_IS_CONNECTED = sessionIsConnected();
 
   private static final String JDBC_HOLDER = "org.springframework.jdbc.datasource.ConnectionHolder";
@@ -44,7 +44,7 @@ final class HeldConnections {
     return Boolean.TRUE.equals(found);
   }
 
-  /** By reflection, because the signatures differ between Hibernate's and Spring's versions. */
+  /** Looks up the getters by reflection, because their signatures differ between versions. */
   private static List<Method> sessionIsConnected() {
     try {
       return List.of(

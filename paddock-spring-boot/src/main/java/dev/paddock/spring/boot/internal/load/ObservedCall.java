@@ -22,8 +22,8 @@ import org.springframework.beans.factory.BeanFactory;
 
 /**
  * Traces a call with spans, whose tags follow those of {@code PaddockObservations}. They never
- * include the cache key, which may be a token. It starts no observation, because that would take
- * the key values that the method adds to its caller's.
+ * include the cache key, which may be a token. It starts no observation, because that would capture
+ * the tags that the method means to add to its caller's observation.
  */
 @SuppressWarnings("try") // Scopes are only opened and closed.
 final class ObservedCall extends CallTrace {

@@ -12,14 +12,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One caller's access to one cache key that is loaded once in the fleet. */
+/** One caller's access to a cache key whose load is shared across instances. */
 public interface ProtectedEntry {
-  /** Takes the result of one load. */
+  /** Stores the result of one load. */
   interface Store {
     /** Runs Spring's put. The result completes when the caller may return. */
     CompletableFuture<?> put(Runnable put);
 
-    /** Takes a result that is not to be cached. */
+    /** Receives a result that must not be cached, as when {@code unless} rejects it. */
     default void veto(@Nullable Object result) {}
   }
 
@@ -28,7 +28,7 @@ public interface ProtectedEntry {
 
   dev.paddock.Cache<?, ?> engine();
 
-  /** Whether the caller has had a hit, which it gets unless it stores a new value. */
+  /** Returns whether this is an early refresh after a hit. */
   default boolean isRefresh() {
     return false;
   }
@@ -39,18 +39,18 @@ public interface ProtectedEntry {
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent);
 
-  /** The asynchronous form of {@link #get}. It stops waiting when the caller has left. */
+  /** Works like {@link #get}, asynchronously. It stops waiting when the caller cancels. */
   CompletableFuture<@Nullable Object> retrieve(
       Function<OpenLoad, CompletableFuture<@Nullable Object>> loader,
       Supplier<Claimant> caller,
       @Nullable OpenLoad parent,
       CompletableFuture<?> left);
 
-  /** Runs Spring's put for a method that has run without a load, unless that would be unsafe. */
+  /** Runs Spring's put for a method that ran without a lease, unless that would be unsafe. */
   default void putPlainly(Runnable put) {
     put.run();
   }
 
-  /** Called on the thread that is about to run the caller's method. */
+  /** Prepares to store a load's result. It is called on the thread that will run the method. */
   Store open(OpenLoad load);
 }

@@ -21,7 +21,7 @@ import org.springframework.cache.interceptor.CacheOperationInvoker.ThrowableWrap
 
 /** Runs one caller's method for one key, and hands its result to Spring's put. */
 public final class SharedLoad {
-  /** A method that is given the innermost load, by which nested calls are recognized. */
+  /** A cached method. It receives the innermost load, so that it can pass it to nested calls. */
   public interface Method<T extends @Nullable Object> extends Function<@Nullable OpenLoad, T> {}
 
   private final ProtectedEntry entry;
@@ -50,7 +50,7 @@ public final class SharedLoad {
     return load != null && load.isGranted() ? load : null;
   }
 
-  /** May throw {@link ClaimLoop.PassedOn}, which {@link #passedOn} translates. */
+  /** Returns the loaded value, or throws another caller's failure as {@link ClaimLoop.PassedOn}. */
   public @Nullable Object get(Method<@Nullable Object> method) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
@@ -74,11 +74,11 @@ public final class SharedLoad {
         parent);
   }
 
-  /** Takes the result of a call that {@link OpenLoad#goesThrough goes through}. */
+  /** Stores the result of a call that was nested too deeply to be protected. */
   public void storePlainly(@Nullable Object value) {
     OpenLoad outer = OpenLoad.find(entry.id(), parent);
     if (outer != null) {
-      // A put now would keep the outer result out, which is the later one.
+      // A put now would block the enclosing load's result, which should be written last.
       offer(outer, value);
     } else if (cacheable.test(value)) {
       entry.putPlainly(() -> put.accept(value));

@@ -74,7 +74,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean stores, Obje
     }
   }
 
-  /** The put runs after the permit is returned, because it may wait for a Redis timeout. */
+  /** Releases the permit before the put, because the put may wait for a Redis timeout. */
   @Override
   public Store open(OpenLoad load) {
     return put -> {

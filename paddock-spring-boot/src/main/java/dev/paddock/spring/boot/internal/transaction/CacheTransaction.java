@@ -18,25 +18,24 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * What one transaction of Spring has changed in caches and will only tell them once it has
- * committed. Bound to the transaction's thread, as Spring's synchronizations are; a transaction
- * that is suspended takes it along.
+ * The cache work that waits for the end of one Spring transaction. It is bound to the transaction's
+ * thread, and is suspended and resumed with the transaction.
  */
 public final class CacheTransaction implements TransactionSynchronization, Ordered {
   /**
-   * How many loads of one front may wait for a commit. Each holds about 5 KB, so any further ones
-   * take no lease, and are stored as they are without Paddock.
+   * How many loads may wait for a commit, counted separately for annotations and cache-asides. Each
+   * holds about 5 KB, so any further ones take no lease, and are stored as they are without
+   * Paddock.
    */
   public static final int MAX_DEFERRED_LOADS = 5_000;
 
   private final Map<Change, Runnable> pending = new LinkedHashMap<>();
 
-  /** Caches that have been cleared, and keys that have been changed: kept until the end. */
+  /** The caches that this transaction has cleared, and the keys that it has changed. */
   private final Set<Change> touched = new HashSet<>();
 
   private boolean changedAsides;
 
-  /** The fills of cache-asides that wait for the commit. */
   private final Map<Object, Fill> fills = new LinkedHashMap<>();
 
   private final Map<Object, Runnable> rollbackSteps = new LinkedHashMap<>();
@@ -44,23 +43,22 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   final CommitRevocations revocations = new CommitRevocations();
   final DeferredWrites deferredWrites = new DeferredWrites();
 
-  /** Whether the transaction has begun to commit or roll back. */
   private volatile boolean completing;
 
   private CacheTransaction() {}
 
-  /** Tells whether the calling thread is in a transaction that synchronizations can follow. */
+  /** Returns whether this thread is in a transaction that supports synchronizations. */
   public static boolean isActive() {
     return TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.isActualTransactionActive();
   }
 
-  /** As {@link #isActive}, for a transaction that is not read-only. */
+  /** Returns whether this thread is in an {@linkplain #isActive active} read-write transaction. */
   public static boolean mayWrite() {
     return isActive() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
   }
 
-  /** Returns what the calling thread's transaction has changed so far. */
+  /** Returns the instance for this thread's transaction, or null if it has none yet. */
   public static @Nullable CacheTransaction current() {
     if (!isActive()
         || !(TransactionSynchronizationManager.getResource(CacheTransaction.class)
@@ -74,7 +72,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
         : null;
   }
 
-  /** Returns the same, for a change that is about to come. */
+  /** Returns the instance for this thread's transaction, and registers one if necessary. */
   public static CacheTransaction begin() {
     CacheTransaction found = current();
     if (found == null) {
@@ -85,7 +83,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     return found;
   }
 
-  /** How many fills of cache-asides are waiting for the commit of this thread's transaction. */
+  /** Returns how many cache-aside values are waiting for this thread's commit. */
   public static int deferredFills() {
     CacheTransaction transaction = current();
     return transaction == null ? 0 : transaction.fills.size();
@@ -101,20 +99,14 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     }
   }
 
-  /**
-   * Does something to a cache after the commit.
-   *
-   * @param cache the name of the cache
-   * @param key the key; null for the whole cache
-   * @param action does it, and handles its errors as Spring's cache does; may throw
-   */
+  /** Defers a write of one key, or of the whole cache if the key is null, until the commit. */
   public void afterCommit(String cache, @Nullable Object key, Runnable action) {
     Change change = new Change(cache, key);
     touched.add(change);
     if (key == null) {
       pending.keySet().removeIf(each -> each.cache.equals(cache));
     } else {
-      // The last one counts, at its own place in the order.
+      // Remove the earlier write, so that the new one moves to the end of the order.
       pending.remove(change);
     }
     pending.put(change, action);
@@ -157,15 +149,16 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     TransactionSynchronizationManager.bindResource(CacheTransaction.class, this);
   }
 
-  /** It stays bound, because JPA flushes after this, and entity listeners may use caches. */
+  /** Leaves this instance bound, because JPA flushes later and entity listeners may use caches. */
   @Override
   public void beforeCompletion() {
     completing = true;
   }
 
   /**
-   * Changes by later callbacks go to a new instance. That one gets only {@link #afterCompletion},
-   * and revokes only for cache-asides, whose writes may still be waiting for the template's EXEC.
+   * Revokes leases and runs the deferred writes. Later callbacks get a new instance, which sees
+   * only {@link #afterCompletion}. That one revokes only for cache-asides, whose writes may still
+   * be waiting for the template's EXEC.
    */
   @Override
   public void afterCommit() {
@@ -177,7 +170,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
   @Override
   public void afterCompletion(int status) {
     suspend();
-    // What was asked for by those who are told of the commit before or after this.
+    // Run the writes that other afterCommit callbacks have added.
     if (status == STATUS_COMMITTED) {
       if (changedAsides) {
         revocations.run();
@@ -197,7 +190,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
     runAll(actions);
   }
 
-  /** All are tried, also when one fails: each is about other keys. */
+  /** Runs all actions even if one fails, because each concerns different keys. */
   private static void runAll(Collection<Runnable> actions) {
     RuntimeException failure = null;
     for (Runnable action : actions) {
@@ -218,7 +211,7 @@ public final class CacheTransaction implements TransactionSynchronization, Order
 
   @Override
   public int getOrder() {
-    // Before the application's own, which may read, and before the template's EXEC.
+    // Run before the application's callbacks, which may read, and before the template's EXEC.
     return Ordered.HIGHEST_PRECEDENCE + 1_000;
   }
 

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A thread-local value that is set while a task runs. It carries part of a call past the
- * application's cache decorators, from the interceptor to the writer. Afterwards a pooled thread
- * holds no value, which would keep the application's class loader alive.
+ * application's cache decorators, from the interceptor to the writer. The value is then cleared, so
+ * a pooled thread cannot keep the class loader alive. Each package has its own instances, because a
+ * shared record would depend on higher layers.
  */
 public final class CallLocal<V> {
   @SuppressWarnings("ThreadLocalUsage") // Every instance of this class is a constant.
@@ -36,7 +37,7 @@ public final class CallLocal<V> {
     }
   }
 
-  /** As {@link #during}, without a frame on the stack. The caller runs the result at the end. */
+  /** Works like {@link #during}, but saves stack frames. Run the result to restore the value. */
   public Runnable enter(@Nullable V value) {
     V outer = current.get();
     WriteIntent intent = WriteIntent.current();
@@ -47,7 +48,6 @@ public final class CallLocal<V> {
     };
   }
 
-  /** As {@link #during}, for a task without a result. */
   public void run(V value, Runnable task) {
     during(
         value,

@@ -21,21 +21,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The evicted keys whose leases a transaction revokes again when it commits. A load that began
  * between the eviction and the commit has read the old row, and must neither store it nor answer
- * later callers. If a method evicts before it runs and no commit follows, its end takes that place.
+ * later callers. Outside a transaction, a {@code beforeInvocation} eviction revokes again when its
+ * method ends.
  */
 public final class CommitRevocations {
-  /** A cache whose loads can be fenced. */
+  /** A cache whose leases can be revoked. */
   public interface Target {
-    /** Returns null if the commit must not wait for the fence. */
+    /** Starts revoking leases. Returns null if the commit must not wait for that. */
     @Nullable Pending fence(Collection<KeyRange> ranges);
 
-    /** Fences without blocking. The result completes when later writes are safe from the fence. */
+    /** Revokes without blocking. The result completes when later writes cannot be affected. */
     default CompletableFuture<?> start(Collection<KeyRange> ranges) {
       fence(ranges);
       return CompletableFuture.completedFuture(true);
     }
 
-    /** Called if the commit has stopped waiting. */
+    /** Called if the commit's wait for the revocation times out. */
     default void onLateFence() {}
   }
 
@@ -47,14 +48,14 @@ public final class CommitRevocations {
     }
   }
 
-  /** Those of the annotated method for which this thread is evicting. */
+  /** Collects the {@code beforeInvocation} evictions of the current annotated method. */
   private static final CallLocal<CommitRevocations> OF_METHOD = new CallLocal<>();
 
   private final Map<Target, Set<KeyRange>> evictions = new LinkedHashMap<>();
 
   private final Map<KeyRange, Predicate<KeyRange>> clears = new HashMap<>();
 
-  /** Runs an eviction, and keeps its ranges unless a transaction takes them. */
+  /** Runs an eviction, and records its keys here unless a read-write transaction records them. */
   public void collect(Runnable eviction) {
     OF_METHOD.run(this, eviction);
   }
@@ -63,17 +64,14 @@ public final class CommitRevocations {
     return evictions.isEmpty();
   }
 
-  /** Fences now and again at the commit, and waits for neither. */
+  /** Revokes leases now and again at the commit, without waiting either time. */
   public static void inBackground(Target cache, List<KeyRange> ranges) {
     Target unawaited = new Unawaited(cache);
     unawaited.fence(ranges);
     ranges.forEach(range -> add(unawaited, range));
   }
 
-  /**
-   * Adds an eviction to the calling thread's transaction, if that can change any row, and otherwise
-   * to the method that is {@link #collect collecting} it.
-   */
+  /** Records an eviction in this thread's read-write transaction, or else for {@link #collect}. */
   public static void add(Target cache, KeyRange range) {
     CommitRevocations own =
         CacheTransaction.mayWrite() ? CacheTransaction.begin().revocations : OF_METHOD.get();
@@ -112,7 +110,7 @@ public final class CommitRevocations {
     return false;
   }
 
-  /** Fences without blocking. It can be repeated, as for each subscriber of a publisher. */
+  /** Revokes the leases without blocking. Each subscriber of a publisher may call this again. */
   public CompletableFuture<?> start() {
     return CompletableFuture.allOf(
         evictions.entrySet().stream()
@@ -120,7 +118,7 @@ public final class CommitRevocations {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Fences, and waits for as long as Redis keeps answering. */
+  /** Revokes the leases, and waits for as long as Redis keeps answering. */
   public void run() {
     Map<Target, @Nullable Pending> fences = new LinkedHashMap<>();
     evictions.forEach((cache, ranges) -> fences.put(cache, cache.fence(ranges)));

@@ -16,7 +16,7 @@ import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
  * caches. The writer hears of them only after the commit, but the rows have changed already.
  */
 public final class DeferredWrites {
-  /** Without a key, it is the whole cache. */
+  /** A write of one key, or a clear if the key is null. */
   private record Write(String cache, @Nullable Object key) {
     static Write of(Cache cache, @Nullable Object key) {
       // Methods that take an id as a number and as text reach the same key in Redis.
@@ -27,14 +27,13 @@ public final class DeferredWrites {
 
   private final Set<Write> writes = new HashSet<>();
 
-  /** Notes a write of a key, or with null a clear, if it waits for this thread's commit. */
+  /** Records a write that Spring defers until the commit. A null key means a clear. */
   public static void add(Cache cache, @Nullable Object key) {
     if (cache instanceof TransactionAwareCacheDecorator && CacheTransaction.mayWrite()) {
       CacheTransaction.begin().deferredWrites.writes.add(Write.of(cache, key));
     }
   }
 
-  /** Whether a write of a key is waiting for this thread's commit. */
   public static boolean contains(Cache cache, Object key) {
     CacheTransaction transaction = CacheTransaction.current();
     Set<Write> writes = transaction == null ? Set.of() : transaction.deferredWrites.writes;

@@ -15,11 +15,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The deliveries that this thread's commits have started.
+ * The outbox deliveries that this thread's commits have started.
  *
  * <p>Spring runs every transaction callback before it releases the connection, so a callback that
  * waited for Redis would drain the pool in an outage. The thread waits later instead: once it has
- * released the connection, or when it is about to use Redis anyway.
+ * released the connection, or when it is about to use Redis anyway. Wrapping the transaction
+ * manager would also cover {@code TransactionTemplate}, but would change that bean's type.
  */
 public final class OutboxDeliveries {
   private static final long MAX_WAIT_SECONDS = 30;
@@ -57,7 +58,7 @@ public final class OutboxDeliveries {
 
   /** Runs a write once the deliveries have ended. {@link #await} then waits for that too. */
   public void follow(Runnable write, Executor executor) {
-    // The second look covers the write's own transaction, if that has committed meanwhile.
+    // Read the field again, because the write's own transaction may have committed meanwhile.
     followers =
         CompletableFuture.allOf(
             followers, deliveries.thenCompose(ended -> deliveries).thenRunAsync(write, executor));
@@ -67,7 +68,7 @@ public final class OutboxDeliveries {
     return STARTED.get() != null;
   }
 
-  /** Keeps a delivery from evicting the next put, and the next read from preceding a delivery. */
+  /** Waits for the deliveries, so that they precede this thread's next read or put. */
   public static void await() {
     OutboxDeliveries started = STARTED.get();
     if (started == null) {

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 public interface OutboxRecorder {
   OutboxRecorder NONE = row -> {};
 
-  /** Inserts one invalidation. */
   interface Row {
     void insert(OutboxTransaction rows) throws SQLException;
   }
@@ -22,7 +21,7 @@ public interface OutboxRecorder {
   void record(Row row);
 
   /**
-   * As {@link #record}. An eviction that has no row still enters the change log.
+   * Records an eviction. It enters the change log even if no outbox row can be written.
    *
    * @param key supplies the key, or is null for a clear
    */
@@ -32,27 +31,27 @@ public interface OutboxRecorder {
   }
 
   /**
-   * Notes that this thread stores a value. If its transaction has begun to change cached data, and
-   * is not known to commit what it does now, the step evicts the value. It must not block.
+   * Registers a non-blocking eviction of a value that this thread is storing. It runs if the
+   * transaction has changed cached data, and its current work is not known to have committed.
    */
   default void onRollback(Runnable step) {}
 
-  /** Whether the following methods work. Without an outbox or its change log, they return null. */
+  /** Returns whether an outbox and its change log are available. If not, all checks are null. */
   default boolean checksValues() {
     return false;
   }
 
-  /** Returns the check of what this thread loads, or null if it can see nothing older than now. */
+  /** Returns a staleness check for a load, or null if this thread reads only current data. */
   default @Nullable ValueCheck checkOfLoad(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
-  /** Returns the check of what this thread is about to put. */
+  /** Returns a staleness check for the value that this thread is about to put. */
   default @Nullable ValueCheck checkOfPut(String name, Cache<Object, ?> engine, Object key) {
     return null;
   }
 
-  /** As {@link #checkOfPut}, but null unless the value may be older than the call. */
+  /** Works like {@link #checkOfPut}, but returns null unless the value may predate the call. */
   default @Nullable ValueCheck checkOfPutIfAbsent(
       String name, Cache<Object, ?> engine, Object key) {
     ValueCheck check = checkOfPut(name, engine, key);

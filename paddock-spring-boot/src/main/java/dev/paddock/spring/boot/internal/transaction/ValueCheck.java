@@ -12,13 +12,16 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface ValueCheck {
 
-  /** Conclusive once the value is stored or its lease is granted. Completes on a store's thread. */
+  /**
+   * Checks that no commit has outdated the value. The result is conclusive once the value is stored
+   * or its lease is granted, and completes on a thread of the store.
+   */
   CompletableFuture<Boolean> isCurrent();
 
-  /** Whether the value is older than the call that puts it, so that it may be outdated already. */
+  /** Returns whether the value was read before the call that puts it, and so may be outdated. */
   boolean isAged();
 
-  /** Whether a put should be sent. */
+  /** Completes with whether the put should be sent. */
   default CompletableFuture<Boolean> beforePut() {
     return isAged() ? isCurrent() : CompletableFuture.completedFuture(true);
   }

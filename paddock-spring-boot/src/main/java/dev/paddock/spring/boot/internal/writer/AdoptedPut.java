@@ -24,7 +24,7 @@ public record AdoptedPut(
     @Nullable Duration ttl,
     Writes.Command<Throwable> own) {
 
-  /** Whether it stores a cacheable method's result, and so replaces no value. */
+  /** Returns whether this stores a cacheable method's result, and so replaces no value. */
   public boolean isFill() {
     return WriteIntent.current() == WriteIntent.FILL;
   }
@@ -47,9 +47,9 @@ public record AdoptedPut(
   }
 
   /**
-   * Sends the put if it is due, and otherwise evicts its key, so that the old value is gone either
-   * way. Both happen on this thread, on which a custom writer may depend. It waits for that answer
-   * after the revocation, so that in an outage the two share one timeout.
+   * Sends the put if {@code due} yields true, and otherwise evicts the key, so the old value is
+   * always removed. Both run on this thread, on which a custom writer may depend. It awaits {@code
+   * due} after the revocation, so that in an outage the two share one timeout.
    */
   @SuppressWarnings("removal") // The only name that Spring Data Redis 3 and 4 have in common.
   public void sendOrEvict(CompletableFuture<Boolean> due) throws Throwable {
@@ -90,7 +90,7 @@ public record AdoptedPut(
     return writes.changeOfPut(key, value, ttl);
   }
 
-  /** For a put that may leave its key without a value. */
+  /** Returns a change that always revokes leases, for a put that may end as an eviction. */
   private Change revoking(byte @Nullable [] stored) {
     return writes.change(KeyRange.key(key), stored, writes.deleter());
   }

@@ -26,15 +26,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the puts and evictions of one cache through the engine, which keeps them in order. */
 public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
-  /**
-   * How long a caller waits for the pool, on which revocations run that may reach another server
-   * than the write.
-   */
+  /** How long a write waits for a revocation on a pool thread, which may go to another server. */
   private static final Duration REVOKE_WAIT = Duration.ofSeconds(1);
 
   private static final Duration SCAN_WAIT = Duration.ofMinutes(1);
 
-  /** A caller that sends its own revocations. */
+  /** Sends a write's revocations on the calling thread where possible. */
   private record Caller(WriterBinding writer, Duration patience) implements Writes.Sender {
     @Override
     public CompletableFuture<?> start(Supplier<CompletableFuture<?>> step) {
@@ -78,7 +75,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
     cache.writes().evict(new Change(inEngine(KeyRange.key(key)), null, deleter(), List.of()));
   }
 
-  /** Returns what Redis holds, or null if that is nothing or not to be trusted. */
+  /** Returns the stored bytes, or null if there are none or an unconfirmed write outdates them. */
   public byte @Nullable [] stored(byte[] key) {
     WriterKey read = new WriterKey(writer, cache, key);
     return read.settle() ? read.readAgain() : null;

@@ -32,9 +32,7 @@ public final class CustomWriterEntry extends ClaimedEntry implements AppKey.Sign
   private final boolean defersPut;
   private final Function<byte[], Cache.@Nullable ValueWrapper> decoder;
 
-  /**
-   * Whether Redis failed to answer the claim, so that another command could cost a second timeout.
-   */
+  /** Whether the claim got no reply, so that another command could cost a second timeout. */
   private boolean timedOut;
 
   public CustomWriterEntry(

@@ -53,11 +53,6 @@ public class FactoryDeleter extends KeyDeleter {
     }
   }
 
-  /**
-   * Creates a deleter.
-   *
-   * @param cleared counts the values that a clear has deleted
-   */
   FactoryDeleter(WriterBinding writer, String name, IntConsumer cleared) {
     this(writer, writer.route(), name, cleared);
   }
@@ -79,7 +74,9 @@ public class FactoryDeleter extends KeyDeleter {
     return sweep(pattern, sweep, count -> {});
   }
 
-  /** Lists keys as the writer does, or the other way if the server or client refuses that. */
+  /**
+   * Lists keys with the writer's choice of SCAN or KEYS, and tries the other if that is refused.
+   */
   private CompletionStage<?> sweep(byte[] pattern, Sweep sweep, IntConsumer deleted) {
     int scan = writer.scanBatchSize();
     return orIfRefused(
@@ -162,7 +159,9 @@ public class FactoryDeleter extends KeyDeleter {
     }
   }
 
-  /** A cache without a prefix matches the change log, whose loss would outdate every value. */
+  /**
+   * Keeps a clear without a prefix from deleting the change log, which would outdate all values.
+   */
   private static List<byte[]> withoutLog(List<byte[]> keys) {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG)).toList();
   }

@@ -85,7 +85,7 @@ final class InterceptedWrites {
             (byte[]) requireNonNull(call.getArguments()[2]),
             () -> {
               if (!new WriterKey(writer, cache, key).settle()) {
-                // The old value must not be the answer, so a failed delete throws.
+                // putIfAbsent must not return an evicted value, so a failed delete throws.
                 writes.deleteNow(KeyRange.key(key));
               }
               return call.proceed();
@@ -154,8 +154,8 @@ final class InterceptedWrites {
   }
 
   /**
-   * Returns null unless a write goes straight to the application's writer. It must not overtake an
-   * earlier put, and the outbox depends on the order of writes.
+   * Returns non-null if a write may go straight to the application's writer. That needs protection
+   * to be off, no earlier put that it could overtake, and no outbox, which needs ordered writes.
    */
   private @Nullable Bypass unprotectedWrite(KeyRange range) {
     Bypass bypass = cache.bypass();
@@ -173,7 +173,7 @@ final class InterceptedWrites {
         : bypass;
   }
 
-  /** A write of this process that is still on its way could land after the probe. */
+  /** Returns whether to use {@link ProbingDeleter}. A pending write would outdate its answer. */
   private boolean mayProbe(KeyRange range) {
     return CacheTransaction.isActive()
         && writer.store().readsOnePrimary()

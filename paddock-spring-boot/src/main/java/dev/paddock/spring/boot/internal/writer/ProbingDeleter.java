@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Revokes for an eviction that reports whether its value existed, which a DEL of several keys
- * cannot tell. It first asks what exists, so that an absent key costs one command.
+ * Revokes leases for {@code evictIfPresent}, whose result a DEL of several keys cannot supply. It
+ * sends EXISTS first, so an absent key costs one command and a key being loaded costs three. Only
+ * transactions use it, because they often evict absent keys. Only the primary may answer, because
+ * applications redeem one-time tokens by that result.
  */
 final class ProbingDeleter extends FactoryDeleter {
   private final byte[] key;
@@ -29,7 +31,7 @@ final class ProbingDeleter extends FactoryDeleter {
     this.key = key;
   }
 
-  /** EXISTS counts a key as often as it is named, so 1 means the value alone. */
+  /** Names each lease twice in EXISTS, so that a count of 1 means only the value exists. */
   @Override
   public CompletionStage<?> revoke(List<KeyRange> keys) {
     List<byte[]> named = new ArrayList<>(List.of(key));

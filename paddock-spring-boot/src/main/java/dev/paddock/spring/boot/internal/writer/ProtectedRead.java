@@ -152,7 +152,7 @@ final class ProtectedRead {
     }
   }
 
-  /** An untrusted value is a miss. */
+  /** Records a reply, and returns its value unless an unconfirmed write may have outdated it. */
   private byte @Nullable [] onReply(@Nullable WriterRead read, WriterRead.Reply reply) {
     byte[] value = reply.state() == State.ANSWERED ? reply.value() : null;
     cache.coordinator().onRead(key, value != null);

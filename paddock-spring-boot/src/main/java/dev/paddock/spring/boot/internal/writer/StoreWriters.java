@@ -30,7 +30,7 @@ public final class StoreWriters {
   private final WriterBinding.Shared shared;
   private final AdoptedStore store;
 
-  /** Weak, because applications may create managers on demand. */
+  /** The custom writers, held weakly because applications may create managers on demand. */
   private final Set<WriterBinding> custom =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
@@ -45,7 +45,6 @@ public final class StoreWriters {
     return store.stateOf(StoreWriters.class, StoreWriters::new);
   }
 
-  /** Adds one of the application's writers. */
   WriterBinding bind(RedisCacheWriter target, Function<String, @Nullable String> prefixes) {
     WriterBinding writer = WriterBinding.of(target, shared, prefixes);
     if (writer.isDirect()) {
@@ -60,18 +59,17 @@ public final class StoreWriters {
     return decorator;
   }
 
-  /** Whether an outbox records the writes to this store. */
   public boolean hasOutbox() {
     return decorator.isRecording();
   }
 
-  /** An outbox cannot move to another store, so this one stays, and stops sharing loads. */
+  /** Attaches the outbox. If the factory later changes servers, this store stays open for it. */
   public void decorate(WriteDecorator decorator) {
     store.route().followRepointing();
     this.decorator = decorator;
   }
 
-  /** True if only cache-asides use the store. */
+  /** Returns whether the store has no adopted writer, as when only cache-asides use it. */
   public boolean isEmpty() {
     return standard == null && !anyCustom();
   }
@@ -105,8 +103,8 @@ public final class StoreWriters {
   }
 
   /**
-   * Sends the writes that the application's connection has not confirmed on a new one, as
-   * evictions. The caller runs the last step to close that connection.
+   * Resends unconfirmed writes as evictions on a spare connection. The consumer receives the task
+   * that closes that connection.
    */
   public CompletableFuture<?> finishOnSpare(Consumer<Runnable> lastStep) {
     List<AdoptedCache> unfinished = store.caches().filter(each -> !each.writes().isIdle()).toList();

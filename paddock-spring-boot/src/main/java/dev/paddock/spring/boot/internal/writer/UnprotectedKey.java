@@ -70,7 +70,7 @@ record UnprotectedKey(
     return found;
   }
 
-  /** Whether the writer's own get-or-load may hold a lock, for which a check would wait. */
+  /** Returns whether the writer may lock while it loads, which would block an extra read. */
   private boolean mayLock(MethodInvocation call) {
     RedisCacheWriter target = writer.target();
     return SpringInternals.isDefault(target)
@@ -96,7 +96,7 @@ record UnprotectedKey(
     return value;
   }
 
-  /** Takes separate steps, because the writer would hold a connection that a check may need. */
+  /** Reads, loads and puts separately, so the writer holds no connection that a check needs. */
   private byte[] getThenLoad(@Nullable Object[] args) {
     RedisCacheWriter target = writer.target();
     Duration ttl = (Duration) args[3];
@@ -146,7 +146,7 @@ record UnprotectedKey(
     return value;
   }
 
-  /** Asks through the application's writer, so on the connection of the put that follows. */
+  /** Checks in observe mode whether the key already has a value, on the put's own connection. */
   void checkBeforeFill() {
     if (observation == null) {
       return;

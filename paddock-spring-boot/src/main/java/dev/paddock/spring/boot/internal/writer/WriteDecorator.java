@@ -9,7 +9,7 @@ import dev.paddock.internal.claim.Writes.Command;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import org.jspecify.annotations.Nullable;
 
-/** What the outbox adds to the writes of adopted caches. The defaults add nothing. */
+/** The outbox's hooks into the writes of adopted caches. The defaults apply without an outbox. */
 public interface WriteDecorator {
   WriteDecorator NONE = new WriteDecorator() {};
 
@@ -33,7 +33,6 @@ public interface WriteDecorator {
     return put.send();
   }
 
-  /** Precedes every write of a value. */
   default void beforeStore(AdoptedWrites cache, byte[] key) {}
 
   default void beforeEviction(AdoptedWrites cache, KeyRange range) {}

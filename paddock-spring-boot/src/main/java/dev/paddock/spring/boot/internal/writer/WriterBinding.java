@@ -27,7 +27,8 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
  *
  * <p>A custom writer or connection factory may change keys, values or the database. Those are
  * adopted <em>indirectly</em>: the engine coordinates loads under a key of its own, and values only
- * ever pass through the application's writer.
+ * ever pass through the application's writer. Key prefixes come from a function, because caches are
+ * created at runtime and a prefix may depend on the request.
  */
 public abstract sealed class WriterBinding {
   private final RedisCacheWriter target;
@@ -40,11 +41,10 @@ public abstract sealed class WriterBinding {
   private final boolean background;
   private final int scanBatchSize;
 
-  /** What the writers of one connection factory have in common. */
+  /** The state that all writers of one connection factory share. */
   record Shared(
       AdoptedStore store, Supplier<OutboxRecorder> recorder, AtomicBoolean warnedOfRevocation) {}
 
-  /** Chooses whether a writer is adopted directly or indirectly. */
   static WriterBinding of(
       RedisCacheWriter target, Shared shared, Function<String, @Nullable String> prefixes) {
     return SpringInternals.isDefault(target) && shared.store().route().isPlain()
@@ -74,7 +74,7 @@ public abstract sealed class WriterBinding {
     return target;
   }
 
-  /** The writer for Paddock's own commands, which the application's statistics do not count. */
+  /** Returns the writer for Paddock's own commands, which cache statistics do not count. */
   RedisCacheWriter uncounted() {
     return uncounted;
   }
@@ -113,10 +113,10 @@ public abstract sealed class WriterBinding {
     return background;
   }
 
-  /** Whether Paddock sends the writes that the application does not wait for. */
+  /** Returns whether Paddock sends this writer's puts and evictions in the background. */
   abstract boolean isBackground();
 
-  /** Whether a revocation is sure to reach the same server as the write that follows it. */
+  /** Returns whether a revocation always reaches the same server as the write that follows it. */
   abstract boolean revokesOnSameServer();
 
   /** Returns null unless the cache's values are refreshed early. */

@@ -105,7 +105,7 @@ public final class WriterCalls {
       }
     }
     if (reads && writer.route().isRepointed()) {
-      // Only an outbox keeps such a store open. Its loads may be those of another database.
+      // The factory has changed databases, so running loads may belong to the old one.
       return call.proceed();
     }
     return switch (method) {
@@ -132,7 +132,7 @@ public final class WriterCalls {
     };
   }
 
-  /** An older Redis cache serves a {@code sync} method with a get and a put of its own. */
+  /** Returns whether a put stores a loaded value, as for {@code sync} before Spring Boot 3.4. */
   private static boolean isFill(@Nullable WriterRead lookup, byte[] key) {
     return WriteIntent.current() == WriteIntent.FILL || (lookup != null && lookup.hasBypassed(key));
   }

@@ -25,7 +25,6 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return ClaimedEntry.idOf(writer.store(), writer.engineKey(key));
   }
 
-  /** Null without early refresh. */
   @Nullable Refreshes refreshes() {
     return writer.refreshes(cache);
   }
@@ -35,7 +34,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.circuit(cache, key);
   }
 
-  /** With the outbox, an in-process load stores nothing, so it need not ask Redis for a check. */
+  /** Returns whether a load without a lease must store nothing, as the outbox requires. */
   boolean needsLeaseToStore() {
     return writer.recorder().checksValues();
   }
@@ -46,7 +45,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return check == null ? completedFuture(true) : check.isCurrent();
   }
 
-  /** Whether the circuit breaker is open, so that a loaded value is not worth a put. */
+  /** Returns whether the circuit breaker is open, so that loaded values are not stored. */
   boolean skipsFills() {
     Circuit circuit = circuit();
     return circuit != null && circuit.openedBy() != null && cache.bypass() == null;
@@ -88,7 +87,7 @@ public record WriterKey(WriterBinding writer, AdoptedCache cache, byte[] key) {
     return writer.uncounted().retrieve(cache.name(), key);
   }
 
-  /** Stores a loaded value without a lease. A background writer waits only in its {@code get}. */
+  /** Stores a value without a lease. To block, a background writer needs its get-or-load method. */
   void put(byte[] value, @Nullable Duration ttl, boolean background) {
     if (skipsFills()) {
       return;

@@ -25,7 +25,6 @@ import org.springframework.cache.Cache;
 public final class WriterRead {
   private static final CallLocal<WriterRead> CURRENT = new CallLocal<>();
 
-  /** How a read ended. */
   public enum State {
     ANSWERED,
 
@@ -38,10 +37,7 @@ public final class WriterRead {
   /** A read that has ended. The failures of a custom writer are not recorded. */
   @SuppressWarnings("ArrayRecordComponent")
   public record Reply(WriterKey read, byte @Nullable [] value, State state) {
-    /**
-     * Notes that the caller goes on to load. After a failed read, the breaker may then spare
-     * others.
-     */
+    /** Records that the caller survived a failed read, so the circuit breaker may reject others. */
     public void onLoad() {
       Circuit circuit = state == State.FAILED ? read.circuit() : null;
       if (circuit != null) {
@@ -57,7 +53,7 @@ public final class WriterRead {
       };
     }
 
-    /** A custom writer's value can reach another caller only through Redis. */
+    /** Returns false for an unusable read of a custom writer, which shares only through Redis. */
     public boolean isShareable() {
       return state == State.ANSWERED || read.writer().isDirect();
     }
@@ -82,13 +78,12 @@ public final class WriterRead {
   private volatile byte @Nullable [] bypassed;
   private volatile @Nullable Observation observation;
 
-  /** Takes the cache and the key as Spring has them. */
   public WriterRead(Cache cache, Object key) {
     this.cache = cache;
     this.key = key;
   }
 
-  /** Whether this thread's transaction will evict or update the key when it commits. */
+  /** Returns whether this thread's transaction will evict or update the key when it commits. */
   boolean followsDeferredWrite() {
     return DeferredWrites.contains(cache, key);
   }
@@ -133,8 +128,8 @@ public final class WriterRead {
   }
 
   /**
-   * Makes a repeat of the {@code sync} lookup load without reading, because it failed or its bytes
-   * are unreadable. Returns false if it did neither.
+   * Makes a repeated {@code sync} lookup skip its read, after a failure or an unreadable hit.
+   * Returns false if the first lookup was an ordinary miss.
    */
   public boolean reject() {
     rejected = synchronizedRead;
@@ -145,7 +140,7 @@ public final class WriterRead {
     copied = true;
   }
 
-  /** Whether a {@code sync} lookup has missed, and then got the bytes of another caller's load. */
+  /** Returns whether a {@code sync} lookup received the bytes of another caller's load. */
   public boolean isCopy() {
     return copied;
   }
@@ -160,12 +155,12 @@ public final class WriterRead {
     return first;
   }
 
-  /** Whether this is the Redis client's thread that delivered the reply. */
+  /** Returns whether the current thread is the Redis client's, which delivered the reply. */
   public boolean onClientThread() {
     return Thread.currentThread().equals(replier) && !reader.equals(replier);
   }
 
-  /** Whether this repeats a lookup that was protected, and so must not read from Redis again. */
+  /** Returns whether this repeats a protected lookup, and so must not read from Redis again. */
   boolean isRepeat() {
     return replay != null || rejected != null;
   }
@@ -184,7 +179,7 @@ public final class WriterRead {
     return Arrays.equals(bypassed, key);
   }
 
-  /** Returns what counts the load that follows a miss, if the cache is observed. */
+  /** Returns the cache's counters in observe mode, and otherwise null. */
   public @Nullable Observation observation() {
     return observation;
   }
@@ -201,7 +196,6 @@ public final class WriterRead {
         : null;
   }
 
-  /** Whether the cache that was asked has early refresh. */
   public boolean mayRefresh() {
     AdoptedCache cache = asked;
     return cache != null && cache.coordinator().refreshes() != null;

@@ -3,8 +3,8 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * What one read or write of an adopted cache does. Each class uses only classes that are listed
- * after it.
+ * Serves the reads and writes of adopted caches. Each class uses only classes that are listed after
+ * it.
  *
  * <ol>
  *   <li>{@code WriterCalls} receives the calls of a cache writer.
