@@ -167,7 +167,7 @@ public final class JacksonCodec<V> implements Codec<V> {
     if (config.getDefaultTyper(type) != null
         || (info != null && info.use() != JsonTypeInfo.Id.NONE)) {
       throw new IllegalArgumentException(
-          "the mapper has default typing, by which whoever can write to the store chooses the Java"
+          "the mapper has default typing, which lets anyone who can write to the store choose the Java"
               + " classes that are instantiated: give the codec for "
               + type.toCanonical()
               + " a mapper without it, mapper.rebuild().deactivateDefaultTyping().build() for"

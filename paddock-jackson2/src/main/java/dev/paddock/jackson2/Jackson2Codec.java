@@ -176,7 +176,7 @@ public final class Jackson2Codec<V> implements Codec<V> {
     if (config.getDefaultTyper(type) != null
         || (info != null && info.use() != JsonTypeInfo.Id.NONE)) {
       throw new IllegalArgumentException(
-          "the mapper has default typing, by which whoever can write to the store chooses the Java"
+          "the mapper has default typing, which lets anyone who can write to the store choose the Java"
               + " classes that are instantiated: give the codec for "
               + type.toCanonical()
               + " a mapper without it, mapper.copy().deactivateDefaultTyping() for"

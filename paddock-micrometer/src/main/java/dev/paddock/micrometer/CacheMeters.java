@@ -162,7 +162,7 @@ final class CacheMeters {
     overloads =
         meters.counter(
             "paddock.source.overloads",
-            "Times that a key's source was taken for overloaded, and given one load at a time");
+            "Times that a key's source was considered overloaded, and given one load at a time");
 
     String replay = "paddock.invalidation.replay";
     String aboutReplay = "Failed invalidations, by what became of them";

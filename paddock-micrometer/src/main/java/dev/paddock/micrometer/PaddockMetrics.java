@@ -240,7 +240,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
      */
     public Builder cacheManager(String name) {
       if (cacheManager != null) {
-        throw new IllegalStateException("cacheManager was set already, to " + cacheManager);
+        throw new IllegalStateException("cacheManager was already set to " + cacheManager);
       }
       cacheManager = requireNonNull(name, "name");
       return this;
@@ -257,7 +257,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
      */
     public Builder leaseTag(Function<? super String, String> tag) {
       if (leaseTag != null) {
-        throw new IllegalStateException("leaseTag was set already");
+        throw new IllegalStateException("leaseTag was already set");
       }
       leaseTag = requireNonNull(tag, "tag");
       return this;

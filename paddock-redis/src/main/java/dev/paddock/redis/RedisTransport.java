@@ -64,7 +64,7 @@ public interface RedisTransport {
           if (failure == null && values.size() != keys) {
             failure =
                 new StoreException(
-                    "MGET of " + keys + " keys brought " + values.size() + " values", null, false);
+                    "MGET of " + keys + " keys returned " + values.size() + " values", null, false);
           }
           for (int i = 0; i < keys; i++) {
             if (failure == null) {

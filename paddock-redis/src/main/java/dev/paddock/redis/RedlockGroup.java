@@ -150,7 +150,7 @@ final class RedlockGroup {
       return server
           + " runs in the mode "
           + status.mode()
-          + ": Redlock takes independent standalone primaries";
+          + ": Redlock needs independent standalone primaries";
     }
     if (!status.evictionPolicy().isEmpty() && !status.evictionPolicy().equals("noeviction")) {
       return server

@@ -84,7 +84,7 @@ final class RedlockReplies {
 
   static Counters counters(List<byte[]> reply) throws Undecodable {
     if (reply.size() < 3 || reply.size() % 2 == 0) {
-      throw new Undecodable("a bucket is without its counter");
+      throw new Undecodable("a bucket has no counter");
     }
     List<Counter> all = new ArrayList<>();
     for (int i = 3; i < reply.size(); i += 2) {

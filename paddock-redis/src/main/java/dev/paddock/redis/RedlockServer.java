@@ -132,7 +132,7 @@ final class RedlockServer {
     Contact known = contact.get();
     return known == null
         ? CompletableFuture.failedFuture(
-            new StoreException("it could not be reached so far", null, false))
+            new StoreException("it has not been reachable yet", null, false))
         : known.scripts.call(
             script,
             operation,

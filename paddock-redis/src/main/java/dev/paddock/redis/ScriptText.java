@@ -49,7 +49,8 @@ final class ScriptText {
   static String whole(String prelude, @Nullable String rules, String own) {
     int line = own.indexOf(RULES_HERE);
     if (rules == null ? line >= 0 : line < 0 || own.indexOf(RULES_HERE, line + 1) >= 0) {
-      throw new IllegalStateException("a script with rules has to say once where they go");
+      throw new IllegalStateException(
+          "a script needs one rules placeholder if it has rules, and otherwise none");
     }
     return rules == null
         ? prelude + own

@@ -115,7 +115,7 @@ final class ClusterRoutes implements Routes {
   private void take(HostAndPort asked, Connection connection) {
     Object reply = connection.executeCommand(new CommandArguments(Command.CLUSTER).add("SLOTS"));
     if (!(reply instanceof List<?> ranges) || ranges.isEmpty()) {
-      throw new JedisException("it knows no slots");
+      throw new JedisException("CLUSTER SLOTS returned no slots");
     }
     @Nullable Node[] read = new Node[SLOTS];
     Set<HostAndPort> members = new LinkedHashSet<>();

@@ -104,7 +104,7 @@ public final class JedisRedis {
     JedisVersion.requireSupported();
     requireNonNull(config, "config");
     if (nodes.isEmpty()) {
-      throw new IllegalArgumentException("no node of the cluster is named");
+      throw new IllegalArgumentException("specify at least one cluster node");
     }
     if (config.getDatabase() != 0) {
       throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE);

@@ -65,7 +65,7 @@ final class Pipeline {
     if (pending.incrementAndGet() > ConnectionPolicy.MAX_PENDING) {
       request.fail(
           node.unsent(
-              ConnectionPolicy.MAX_PENDING + " commands are without a reply already", null));
+              ConnectionPolicy.MAX_PENDING + " commands are already waiting for a reply", null));
     } else {
       if (command == Protocol.Command.MGET) {
         node.connections().progress.awaitBulk(args.length, request.result);

@@ -324,7 +324,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         (name, node) -> {
           if (!masters.contains(name)) {
             // Fail its queued commands, so that the router sends them to the new primary.
-            node.link().unreachable("the node is no master any more");
+            node.link().unreachable("the node is no longer a primary");
           } else if (node.link().isBridging()) {
             // Queued commands trigger no refresh themselves, and a failover may follow soon.
             topology.refresh();

@@ -49,7 +49,7 @@ public final class FencedWrites {
     Throwable cause = error == null ? null : Completions.unwrap(error);
     if (cause != null || reply == null) {
       result.completeExceptionally(
-          cause != null ? cause : new IllegalStateException("the script answered nothing"));
+          cause != null ? cause : new IllegalStateException("the script returned no reply"));
       return;
     }
     try {

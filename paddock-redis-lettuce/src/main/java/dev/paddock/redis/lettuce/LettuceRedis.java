@@ -181,7 +181,7 @@ public final class LettuceRedis {
     }
     if (readFrom != ReadFrom.UPSTREAM) {
       throw new IllegalArgumentException(
-          "values of a cluster are read from its masters only: leave out readFrom");
+          "a cluster is read only from its primaries: leave out readFrom");
     }
     return new ClusterStoreFactory(null, RedisUris.parseAll(uri));
   }
@@ -301,11 +301,11 @@ public final class LettuceRedis {
   private static LettuceRedlock redlockOf(List<RedisURI> uris) {
     if (uris.size() < REDLOCK_SERVERS_MIN) {
       throw new IllegalArgumentException(
-          "Redlock takes 3 servers at least, an odd number of them at best, not " + uris.size());
+          "Redlock needs 3 servers at least, preferably an odd number, not " + uris.size());
     }
     if (uris.stream().anyMatch(RedisUris::hasSentinels)) {
       throw new IllegalArgumentException(
-          "the servers of a Redlock are independent of each other: name them, not Sentinels");
+          "the servers of a Redlock must be independent: list their own addresses, not Sentinels");
     }
     return new LettuceRedlock(uris, RedlockLeaseStore.LEASE_TIME_MAX_DEFAULT);
   }

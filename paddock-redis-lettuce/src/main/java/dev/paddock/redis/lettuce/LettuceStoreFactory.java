@@ -157,7 +157,7 @@ final class LettuceStoreFactory implements StoreFactory {
       }
       if (server.cluster() && readFrom != ReadFrom.UPSTREAM) {
         throw failures.unsuitable(
-            " is a node of a cluster, whose values are read from its masters: leave out readFrom");
+            " is a node of a cluster, whose values are read from its primaries: leave out readFrom");
       }
       if (!server.cluster()) {
         readValuesElsewhere(transport, client, target, environment, options, deadline);

@@ -129,7 +129,7 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
     int pending = open.incrementAndGet();
     if (pending > openMax) {
-      refuse(call, openMax + " commands are without a reply already");
+      refuse(call, openMax + " commands are already waiting for a reply");
     } else if (state == State.UP && !backlog && pending <= WINDOW) {
       wire(call);
     } else {

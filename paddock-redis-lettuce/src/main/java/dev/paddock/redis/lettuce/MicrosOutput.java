@@ -23,7 +23,7 @@ final class MicrosOutput extends CommandOutput<byte[], byte[], Long> {
     while (digits != null && digits.hasRemaining()) {
       byte digit = digits.get();
       if (digit < '0' || digit > '9') {
-        setError("ERR TIME answered with something that is no number");
+        setError("ERR TIME did not return a number");
         return;
       }
       number = number * 10 + (digit - '0');

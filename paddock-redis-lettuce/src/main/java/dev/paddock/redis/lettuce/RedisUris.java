@@ -87,7 +87,7 @@ final class RedisUris {
     for (RedisURI node : nodes) {
       RedisURI own = checked(node);
       if (hasSentinels(own)) {
-        throw new IllegalArgumentException("a node of a cluster is not named by Sentinels");
+        throw new IllegalArgumentException("the URI of a cluster node must not list Sentinels");
       }
       if (own.getDatabase() != 0) {
         throw new IllegalArgumentException(RedisAddress.CLUSTER_DATABASE);
@@ -96,7 +96,7 @@ final class RedisUris {
       seeds.add(RedisURI.builder(first).withHost(own.getHost()).withPort(own.getPort()).build());
     }
     if (seeds.isEmpty()) {
-      throw new IllegalArgumentException("no node of the cluster is named");
+      throw new IllegalArgumentException("specify at least one cluster node");
     }
     return List.copyOf(seeds);
   }

@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Secrets {
   /** Replaces any text that contains a password. */
-  public static final String HIDDEN =
-      "the reason is not shown, because its text holds the password";
+  public static final String HIDDEN = "the reason is not shown, because it contains the password";
 
   private final List<String> passwords;
 
