@@ -56,7 +56,7 @@ final class StrictMapper {
         .disable(MapperFeature.USE_GETTERS_AS_SETTERS)
         // Without this, a final collection with a getter is written but comes back empty.
         .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS)
-        .annotationIntrospector(new MissingIsRefused())
+        .annotationIntrospector(new RequiredParameters())
         // In a rolling deployment, the old version must ignore the new version's properties.
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -84,7 +84,7 @@ final class StrictMapper {
    * properties that an annotation may omit from the JSON, since everything written must be
    * readable.
    */
-  private static final class MissingIsRefused extends JacksonAnnotationIntrospector {
+  private static final class RequiredParameters extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;
 
     /** {@code JsonProperty.isRequired} was added in Jackson 2.19. */
@@ -113,9 +113,9 @@ final class StrictMapper {
         return true;
       }
       Class<?> owner = parameter.getDeclaringClass();
-      if (leavesOut(owner.getAnnotation(JsonInclude.class))
-          || leavesOut(parameter.getAnnotation(JsonInclude.class))
-          || hasAccess(property)) {
+      if (mayOmit(owner.getAnnotation(JsonInclude.class))
+          || mayOmit(parameter.getAnnotation(JsonInclude.class))
+          || restrictsAccess(property)) {
         return true;
       }
       // An annotation that ignores a field or a getter does not reach the parameter.
@@ -137,7 +137,7 @@ final class StrictMapper {
                           m.getName().equals(name)
                               || m.getName().equals("get" + capitalized)
                               || m.getName().equals("is" + capitalized)))
-          .anyMatch(MissingIsRefused::leavesOut);
+          .anyMatch(RequiredParameters::mayOmit);
     }
 
     private static String javaName(AnnotatedParameter parameter, @Nullable JsonProperty property) {
@@ -153,18 +153,18 @@ final class StrictMapper {
           : "";
     }
 
-    private static boolean leavesOut(AnnotatedElement member) {
+    private static boolean mayOmit(AnnotatedElement member) {
       JsonIgnore ignore = member.getAnnotation(JsonIgnore.class);
       return (ignore != null && ignore.value())
-          || hasAccess(member.getAnnotation(JsonProperty.class))
-          || leavesOut(member.getAnnotation(JsonInclude.class));
+          || restrictsAccess(member.getAnnotation(JsonProperty.class))
+          || mayOmit(member.getAnnotation(JsonInclude.class));
     }
 
-    private static boolean hasAccess(@Nullable JsonProperty property) {
+    private static boolean restrictsAccess(@Nullable JsonProperty property) {
       return property != null && property.access() != JsonProperty.Access.AUTO;
     }
 
-    private static boolean leavesOut(@Nullable JsonInclude include) {
+    private static boolean mayOmit(@Nullable JsonInclude include) {
       return include != null && include.value() != JsonInclude.Include.ALWAYS;
     }
   }

@@ -29,10 +29,10 @@ final class CacheMeters {
     "get", "get_or_acquire", "fill", "put", "invalidate", "extend", "release", Meters.OTHER
   };
 
-  private static final double[] PARTS = {0.1, 0.25, 0.5, 0.75, 0.9, 1, 1.5, 2, 5, 10};
+  private static final double[] LEASE_USE_BUCKETS = {0.1, 0.25, 0.5, 0.75, 0.9, 1, 1.5, 2, 5, 10};
 
   private final Meters meters;
-  private volatile @Nullable OwnCacheMeters own;
+  private volatile @Nullable OwnCacheMeters ownCacheMeters;
   private final SpringCounters spring;
 
   private final Counter hits;
@@ -77,7 +77,7 @@ final class CacheMeters {
   private final Counter replayed;
   private final Counter overflowed;
   private final Map<String, Counter> failures;
-  private final Map<String, Counter> unknowns;
+  private final Map<String, Counter> unknownOutcomes;
 
   CacheMeters(Meters all, String cache, SpringCounters spring, boolean adopted) {
     this.spring = spring;
@@ -109,7 +109,7 @@ final class CacheMeters {
             "paddock.fill.lease.use",
             "Hold time of fill leases as a fraction of their duration; above 1 if renewed",
             "ratio",
-            PARTS);
+            LEASE_USE_BUCKETS);
     leaseTooShort =
         meters.counter(
             "paddock.fill.lease.too.short", "Warnings that too many fill leases were too short");
@@ -170,9 +170,9 @@ final class CacheMeters {
     replayed = meters.counter(replay, aboutReplay, "outcome", "replayed");
     overflowed = meters.counter(replay, aboutReplay, "outcome", "overflow");
     failures = failures(meters, "failed", OPERATIONS);
-    unknowns = failures(meters, "unknown", OPERATIONS);
+    unknownOutcomes = failures(meters, "unknown", OPERATIONS);
     if (!adopted) {
-      var unused = own();
+      var unused = ownCacheMeters();
     }
   }
 
@@ -196,11 +196,11 @@ final class CacheMeters {
    * Registers these meters on demand, because one of Paddock's own caches may share an adopted
    * cache's name. Registering them twice is harmless.
    */
-  private OwnCacheMeters own() {
-    OwnCacheMeters known = own;
+  private OwnCacheMeters ownCacheMeters() {
+    OwnCacheMeters known = ownCacheMeters;
     if (known == null) {
       known = new OwnCacheMeters(meters, spring);
-      own = known;
+      ownCacheMeters = known;
     }
     return known;
   }
@@ -214,11 +214,11 @@ final class CacheMeters {
       misses.increment();
       spring.miss();
     } else if (event instanceof CacheEvent.NearHit) {
-      own().count(event);
+      ownCacheMeters().count(event);
     } else if (event instanceof CacheEvent.WaitEnded wait) {
       Meters.of(waits, wait.end()).record(wait.duration());
     } else if (!countLoad(event) && !countLease(event)) {
-      countRest(event);
+      countOther(event);
     }
   }
 
@@ -278,7 +278,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.LeaseEnded ended) {
       leaseHeld.record(ended.held());
       leaseMargin.record(Meters.atLeastZero(ended.margin()));
-      leaseUse.record(part(ended.held(), ended.leaseTime()));
+      leaseUse.record(fraction(ended.held(), ended.leaseTime()));
     } else if (event instanceof CacheEvent.LeaseTooShort) {
       leaseTooShort.increment();
     } else {
@@ -287,11 +287,11 @@ final class CacheMeters {
     return true;
   }
 
-  private static double part(Duration held, Duration leaseTime) {
+  private static double fraction(Duration held, Duration leaseTime) {
     return (double) held.toNanos() / Math.max(1, leaseTime.toNanos());
   }
 
-  private void countRest(CacheEvent event) {
+  private void countOther(CacheEvent event) {
     if (event instanceof Degraded how && how.how() == Degraded.How.FAILED) {
       degradedFailed.increment();
     } else if (event instanceof Degraded how && how.how() == Degraded.How.LOAD) {
@@ -303,7 +303,8 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.SourceOverloaded) {
       overloads.increment();
     } else if (event instanceof CacheEvent.StoreFailed failed && !OwnCacheMeters.counts(failed)) {
-      Meters.named(failed.error().mayHaveHappened() ? unknowns : failures, failed.operation())
+      Meters.named(
+              failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
           .increment();
     } else if (event instanceof CacheEvent.RefreshTooEarly) {
       refreshTooEarly.increment();
@@ -314,7 +315,7 @@ final class CacheMeters {
     } else if (event instanceof CacheEvent.InvalidationOverflow) {
       overflowed.increment();
     } else {
-      own().count(event);
+      ownCacheMeters().count(event);
     }
   }
 }

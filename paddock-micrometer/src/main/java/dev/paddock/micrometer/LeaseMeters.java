@@ -23,7 +23,7 @@ final class LeaseMeters {
   private final Counter extended;
   private final Map<LeaseEvent.LossReason, Counter> lost;
   private final Map<String, Counter> failures;
-  private final Map<String, Counter> unknowns;
+  private final Map<String, Counter> unknownOutcomes;
   private final Counter cleanedReleased;
   private final Counter cleanedNothing;
   private final Counter cleanedUnknown;
@@ -57,7 +57,7 @@ final class LeaseMeters {
     failures =
         Meters.perName(
             OPERATIONS, op -> surelyFailed.counter(failed, aboutFailed, "operation", op));
-    unknowns =
+    unknownOutcomes =
         Meters.perName(OPERATIONS, op -> perhapsDone.counter(failed, aboutFailed, "operation", op));
     String cleaned = "paddock.lease.cleaned.up";
     String aboutCleaned = "Releases retried after an unknown outcome, by result";
@@ -81,7 +81,8 @@ final class LeaseMeters {
       Meters.of(held, ended.outcome()).record(ended.held());
       margin.record(Meters.atLeastZero(ended.margin()));
     } else if (event instanceof LeaseEvent.StoreFailed failed) {
-      Meters.named(failed.error().mayHaveHappened() ? unknowns : failures, failed.operation())
+      Meters.named(
+              failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
           .increment();
     } else if (event instanceof LeaseEvent.CleanedUp cleaned) {
       Boolean released = cleaned.released();

@@ -32,7 +32,7 @@ final class OwnCacheMeters {
   private final Counter invalidatedTag;
   private final Counter cleared;
   private final Map<String, Counter> failures;
-  private final Map<String, Counter> unknowns;
+  private final Map<String, Counter> unknownOutcomes;
 
   OwnCacheMeters(Meters meters, SpringCounters spring) {
     this.spring = spring;
@@ -57,7 +57,7 @@ final class OwnCacheMeters {
     invalidatedTag = meters.counter(invalidation, aboutInvalidation, "kind", "tag");
     cleared = meters.counter(invalidation, aboutInvalidation, "kind", "all");
     failures = CacheMeters.failures(meters, "failed", OPERATIONS);
-    unknowns = CacheMeters.failures(meters, "unknown", OPERATIONS);
+    unknownOutcomes = CacheMeters.failures(meters, "unknown", OPERATIONS);
   }
 
   static boolean counts(CacheEvent.StoreFailed failed) {
@@ -90,7 +90,8 @@ final class OwnCacheMeters {
     } else if (event instanceof CacheEvent.TagInvalidated by) {
       (by.tag() == null ? cleared : invalidatedTag).increment();
     } else if (event instanceof CacheEvent.StoreFailed failed) {
-      Meters.named(failed.error().mayHaveHappened() ? unknowns : failures, failed.operation())
+      Meters.named(
+              failed.error().mayHaveHappened() ? unknownOutcomes : failures, failed.operation())
           .increment();
     }
   }

@@ -67,7 +67,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
     tags = builder.tags;
     meters = new Meters(registry, tags, builder.histograms);
     state = new StateMeters(meters);
-    cacheManager = builder.springNames ? builder.managerOrUsual() : null;
+    cacheManager = builder.springNames ? builder.managerOrDefault() : null;
     leaseTag = builder.leaseTag;
     meters.gauge(
         "paddock.breaker.open",
@@ -122,7 +122,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
   }
 
   private void register(String cache, boolean adopted) {
-    caches.computeIfAbsent(cache, absent -> registered(cache, adopted));
+    caches.computeIfAbsent(cache, absent -> createMeters(cache, adopted));
   }
 
   Meters meters() {
@@ -149,17 +149,17 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   @Override
   public void onEvent(LeaseEvent event) {
-    ofLease(event.name()).count(event);
+    leaseMeters(event.name()).count(event);
   }
 
   private CacheMeters of(String cache) {
     CacheMeters known = caches.get(cache);
     return known != null
         ? known
-        : caches.computeIfAbsent(cache, absent -> registered(cache, state.isAdopted(cache)));
+        : caches.computeIfAbsent(cache, absent -> createMeters(cache, state.isAdopted(cache)));
   }
 
-  private CacheMeters registered(String cache, boolean adopted) {
+  private CacheMeters createMeters(String cache, boolean adopted) {
     return new CacheMeters(
         meters,
         cache,
@@ -169,7 +169,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
         adopted);
   }
 
-  private LeaseMeters ofLease(String name) {
+  private LeaseMeters leaseMeters(String name) {
     if (leaseTag == null) {
       LeaseMeters known = leases.get("");
       return known != null ? known : leases.computeIfAbsent("", all -> new LeaseMeters(meters));
@@ -188,7 +188,7 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
 
   /** Builds a {@link PaddockMetrics}. Not thread-safe. */
   public static final class Builder {
-    private static final String USUAL_MANAGER = "paddock";
+    private static final String DEFAULT_MANAGER = "paddock";
 
     private final MeterRegistry registry;
     private Tags tags = Tags.empty();
@@ -263,8 +263,8 @@ public final class PaddockMetrics implements PaddockListener, LeaseListener {
       return this;
     }
 
-    private String managerOrUsual() {
-      return cacheManager == null ? USUAL_MANAGER : cacheManager;
+    private String managerOrDefault() {
+      return cacheManager == null ? DEFAULT_MANAGER : cacheManager;
     }
 
     /**

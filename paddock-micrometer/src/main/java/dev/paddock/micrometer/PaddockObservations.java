@@ -83,67 +83,67 @@ public final class PaddockObservations {
   public <K, V> Loader<K, V> observed(String cache, Loader<K, V> loader) {
     requireNonNull(cache, "cache");
     requireNonNull(loader, "loader");
-    Observation here = registry.getCurrentObservation();
+    Observation parent = registry.getCurrentObservation();
     return loader instanceof AsyncLoader<K, V> async
-        ? new ObservedAsyncLoader<>(cache, async, here)
-        : new ObservedLoader<>(cache, loader, here);
+        ? new ObservedAsyncLoader<>(cache, async, parent)
+        : new ObservedLoader<>(cache, loader, parent);
   }
 
   private final class ObservedLoader<K, V> implements Loader<K, V>, WaitObserver {
     private final String cache;
     private final Loader<K, V> loader;
-    private final @Nullable Observation here;
+    private final @Nullable Observation parent;
 
-    ObservedLoader(String cache, Loader<K, V> loader, @Nullable Observation here) {
+    ObservedLoader(String cache, Loader<K, V> loader, @Nullable Observation parent) {
       this.cache = cache;
       this.loader = loader;
-      this.here = here;
+      this.parent = parent;
     }
 
     @Override
     public @Nullable V load(K key, LoadContext<K, V> context) throws Exception {
-      return PaddockObservations.load(start(cache, context, here), loader, key, context);
+      return PaddockObservations.load(start(cache, context, parent), loader, key, context);
     }
 
     @Override
     public Consumer<WaitEnd> waitBegins() {
-      return startWait(cache, here);
+      return startWait(cache, parent);
     }
   }
 
   private final class ObservedAsyncLoader<K, V> implements AsyncLoader<K, V>, WaitObserver {
     private final String cache;
     private final AsyncLoader<K, V> loader;
-    private final @Nullable Observation here;
+    private final @Nullable Observation parent;
 
-    ObservedAsyncLoader(String cache, AsyncLoader<K, V> loader, @Nullable Observation here) {
+    ObservedAsyncLoader(String cache, AsyncLoader<K, V> loader, @Nullable Observation parent) {
       this.cache = cache;
       this.loader = loader;
-      this.here = here;
+      this.parent = parent;
     }
 
     @Override
     public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context)
         throws Exception {
-      return PaddockObservations.loadAsync(start(cache, context, here), loader, key, context);
+      return PaddockObservations.loadAsync(start(cache, context, parent), loader, key, context);
     }
 
     @Override
     public Consumer<WaitEnd> waitBegins() {
-      return startWait(cache, here);
+      return startWait(cache, parent);
     }
   }
 
   /** Starts observing a wait. Any thread may call this, so its current observation is ignored. */
   @SuppressWarnings("try") // The scope is only opened and closed.
-  private Consumer<WaitEnd> startWait(String cache, @Nullable Observation here) {
+  private Consumer<WaitEnd> startWait(String cache, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(WAIT_NAME, registry)
             .contextualName("wait for " + cache)
             .lowCardinalityKeyValue("cache", cache);
-    observation.getContext().setParentObservation(here);
+    observation.getContext().setParentObservation(parent);
     // A tracer prefers the thread's current span to the parent observation.
-    try (Observation.Scope scope = here == null ? Observation.Scope.NOOP : here.openScope()) {
+    try (Observation.Scope scope = parent == null ? Observation.Scope.NOOP : parent.openScope()) {
       observation.start();
     }
     return end -> {
@@ -163,35 +163,35 @@ public final class PaddockObservations {
   public <K, V> BulkLoader<K, V> observedBulk(String cache, BulkLoader<K, V> loader) {
     requireNonNull(cache, "cache");
     requireNonNull(loader, "loader");
-    Observation here = registry.getCurrentObservation();
+    Observation parent = registry.getCurrentObservation();
     if (loader instanceof AsyncBulkLoader<K, V> async) {
       AsyncBulkLoader<K, V> observed =
-          (keys, context) -> loadAllAsync(startBulk(cache, here), async, keys, context);
+          (keys, context) -> loadAllAsync(startBulk(cache, parent), async, keys, context);
       return observed;
     }
-    return (keys, context) -> loadAll(startBulk(cache, here), loader, keys, context);
+    return (keys, context) -> loadAll(startBulk(cache, parent), loader, keys, context);
   }
 
-  private Observation start(String cache, LoadContext<?, ?> context, @Nullable Observation here) {
+  private Observation start(String cache, LoadContext<?, ?> context, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(NAME, registry)
             .contextualName("load " + cache)
             .lowCardinalityKeyValue("cache", cache)
             .lowCardinalityKeyValue("leased", String.valueOf(context.isLeased()));
-    return startBelow(observation, here);
+    return startChild(observation, parent);
   }
 
-  private Observation startBulk(String cache, @Nullable Observation here) {
+  private Observation startBulk(String cache, @Nullable Observation parent) {
     Observation observation =
         Observation.createNotStarted(BULK_NAME, registry)
             .contextualName("load many of " + cache)
             .lowCardinalityKeyValue("cache", cache);
-    return startBelow(observation, here);
+    return startChild(observation, parent);
   }
 
-  private Observation startBelow(Observation observation, @Nullable Observation here) {
-    if (here != null && registry.getCurrentObservation() == null) {
-      observation.parentObservation(here);
+  private Observation startChild(Observation observation, @Nullable Observation parent) {
+    if (parent != null && registry.getCurrentObservation() == null) {
+      observation.parentObservation(parent);
     }
     return observation.start();
   }

@@ -62,15 +62,15 @@ final class ChangeLogCalls {
   }
 
   private static List<Long> decode(@Nullable List<byte[]> reply, int count)
-      throws Replies.Undecodable {
+      throws Replies.MalformedReply {
     if (reply == null || reply.size() != 1 || reply.get(0).length != count * DIGITS) {
-      throw new Replies.Undecodable("expected " + count + " times");
+      throw new Replies.MalformedReply("expected " + count + " times");
     }
     List<Long> times = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       long time = Digits.decimal(reply.get(0), i * DIGITS, DIGITS);
       if (time < 0) {
-        throw new Replies.Undecodable("a time is invalid");
+        throw new Replies.MalformedReply("a time is invalid");
       }
       times.add(time);
     }

@@ -19,7 +19,7 @@ import java.util.function.Function;
  * {@code B} by a 16-digit invalidation timestamp and the label of its tag or cache.
  */
 final class ChangeMessages implements Consumer<byte[]> {
-  private static final int MILLIS = 16;
+  private static final int TIMESTAMP_DIGITS = 16;
 
   private final byte[] space;
   private final ChangeListener listener;
@@ -42,11 +42,13 @@ final class ChangeMessages implements Consumer<byte[]> {
       return;
     }
     long barrier =
-        message.length > MILLIS && message[0] == 'B' ? Digits.decimal(message, 1, MILLIS) : -1;
+        message.length > TIMESTAMP_DIGITS && message[0] == 'B'
+            ? Digits.decimal(message, 1, TIMESTAMP_DIGITS)
+            : -1;
     if (barrier < 0) {
       listener.missed();
     } else {
-      int label = 1 + MILLIS;
+      int label = 1 + TIMESTAMP_DIGITS;
       confirm(new String(message, label, message.length - label, UTF_8), barrier);
     }
   }

@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 /** Encodes and decodes the fixed-width ASCII numbers of headers and scripts. */
 final class Digits {
-  private static final int WIDE = 19;
+  private static final int TOKEN_DIGITS = 19;
   private static final byte[] HEX = {
     '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'
   };
@@ -45,13 +45,13 @@ final class Digits {
   }
 
   /** Encodes a fencing token in 19 digits, which is enough for any long. */
-  static byte[] wide(long value) {
-    return decimal(value, WIDE);
+  static byte[] token(long value) {
+    return decimal(value, TOKEN_DIGITS);
   }
 
   /** Parses a fencing token of 19 digits. Returns -1 if it is malformed. */
-  static long wide(byte[] from) {
-    if (from.length != WIDE) {
+  static long token(byte[] from) {
+    if (from.length != TOKEN_DIGITS) {
       return -1;
     }
     long high = decimal(from, 0, 9);

@@ -37,7 +37,7 @@ final class EntryFormat {
    * header by the same rules. A value that they consider fresh but this class can't read would be
    * returned forever and never replaced.
    */
-  static final int FIXED = 99;
+  static final int FIXED_HEADER_BYTES = 99;
 
   static final long MILLIS_MAX = 9_999_999_999_999_999L;
   static final long LOAD_MILLIS_MAX = 9_999_999_999L;
@@ -45,18 +45,18 @@ final class EntryFormat {
 
   private static final int LENGTH_AT = 5;
   private static final int FLAGS_AT = 10;
-  private static final int SOFT_AT = 15;
-  private static final int START_AT = 32;
-  private static final int LOAD_AT = 49;
+  private static final int SOFT_EXPIRY_AT = 15;
+  private static final int LOAD_START_AT = 32;
+  private static final int LOAD_TIME_AT = 49;
   private static final int EPOCH_AT = 60;
   private static final int SEQ_AT = 77;
   private static final int SCHEMA_AT = 88;
   private static final int MALFORMED = -1;
   private static final int HEADER_MAX = 9_999;
-  private static final int TAG_COUNT = 2;
+  private static final int TAG_COUNT_DIGITS = 2;
   private static final int TAGS_MAX = 99;
-  private static final int TAG_LENGTH = 4;
-  private static final int VERSION = 16;
+  private static final int TAG_LENGTH_DIGITS = 4;
+  private static final int VERSION_DIGITS = 16;
   private static final byte[] NOTHING = {};
 
   private EntryFormat() {}
@@ -72,22 +72,24 @@ final class EntryFormat {
     byte[] extension = extension(entry.tags());
     List<Long> versions = entry.markerVersions();
     int header =
-        FIXED + extension.length + (versions.isEmpty() ? 0 : versionsLength(versions.size()));
+        FIXED_HEADER_BYTES
+            + extension.length
+            + (versions.isEmpty() ? 0 : versionsLength(versions.size()));
     if (header > HEADER_MAX) {
       throw new IllegalArgumentException(
           "the tags of an entry must not need more than "
-              + (HEADER_MAX - FIXED)
+              + (HEADER_MAX - FIXED_HEADER_BYTES)
               + " bytes, need "
-              + (header - FIXED));
+              + (header - FIXED_HEADER_BYTES));
     }
     byte[] bytes = new byte[header + (entry.negative() ? 0 : payload.length)];
     putHeader(bytes, entry, header);
-    System.arraycopy(extension, 0, bytes, FIXED, extension.length);
+    System.arraycopy(extension, 0, bytes, FIXED_HEADER_BYTES, extension.length);
     if (!versions.isEmpty()) {
-      int at = FIXED + extension.length;
+      int at = FIXED_HEADER_BYTES + extension.length;
       bytes[at] = 'M';
       for (int i = 0; i < versions.size(); i++) {
-        Digits.putHex(bytes, at + 1 + i * VERSION, versions.get(i));
+        Digits.putHex(bytes, at + 1 + i * VERSION_DIGITS, versions.get(i));
       }
       bytes[header - 1] = '\n';
     }
@@ -104,13 +106,13 @@ final class EntryFormat {
           "an entry must not have more than " + TAGS_MAX + " tags, has " + tags.size());
     }
     ByteArrayOutputStream all = new ByteArrayOutputStream();
-    byte[] count = new byte[TAG_COUNT];
-    Digits.putDecimal(count, 0, TAG_COUNT, tags.size());
+    byte[] count = new byte[TAG_COUNT_DIGITS];
+    Digits.putDecimal(count, 0, TAG_COUNT_DIGITS, tags.size());
     all.writeBytes(count);
-    byte[] length = new byte[TAG_LENGTH];
+    byte[] length = new byte[TAG_LENGTH_DIGITS];
     for (String tag : tags) {
       byte[] bytes = tag.getBytes(UTF_8);
-      Digits.putDecimal(length, 0, TAG_LENGTH, Math.min(bytes.length, HEADER_MAX));
+      Digits.putDecimal(length, 0, TAG_LENGTH_DIGITS, Math.min(bytes.length, HEADER_MAX));
       all.writeBytes(length);
       all.writeBytes(bytes);
     }
@@ -119,15 +121,19 @@ final class EntryFormat {
 
   /** Parses the tags in the header's extension. */
   private static List<String> tags(byte[] bytes, int end) {
-    long count = end - FIXED < TAG_COUNT ? MALFORMED : Digits.decimal(bytes, FIXED, TAG_COUNT);
+    long count =
+        end - FIXED_HEADER_BYTES < TAG_COUNT_DIGITS
+            ? MALFORMED
+            : Digits.decimal(bytes, FIXED_HEADER_BYTES, TAG_COUNT_DIGITS);
     if (count < 1) {
       return StoredEntry.UNREADABLE_TAGS;
     }
     List<String> tags = new ArrayList<>();
-    int at = FIXED + TAG_COUNT;
+    int at = FIXED_HEADER_BYTES + TAG_COUNT_DIGITS;
     while (tags.size() < count) {
-      long length = end - at < TAG_LENGTH ? MALFORMED : Digits.decimal(bytes, at, TAG_LENGTH);
-      at += TAG_LENGTH;
+      long length =
+          end - at < TAG_LENGTH_DIGITS ? MALFORMED : Digits.decimal(bytes, at, TAG_LENGTH_DIGITS);
+      at += TAG_LENGTH_DIGITS;
       if (length < 1 || length > end - at) {
         return StoredEntry.UNREADABLE_TAGS;
       }
@@ -139,9 +145,9 @@ final class EntryFormat {
 
   /** Encodes the header fields that identify a stored entry. */
   static byte[] identity(StoredEntry entry) {
-    byte[] header = new byte[FIXED];
-    putHeader(header, entry, FIXED);
-    return Arrays.copyOfRange(header, SOFT_AT, FIXED - 1);
+    byte[] header = new byte[FIXED_HEADER_BYTES];
+    putHeader(header, entry, FIXED_HEADER_BYTES);
+    return Arrays.copyOfRange(header, SOFT_EXPIRY_AT, FIXED_HEADER_BYTES - 1);
   }
 
   private static void putHeader(byte[] to, StoredEntry entry, int length) {
@@ -149,7 +155,7 @@ final class EntryFormat {
       throw new IllegalArgumentException(
           "seq must not be above " + SEQ_MAX + ", is " + entry.seq());
     }
-    Arrays.fill(to, 0, FIXED, (byte) ' ');
+    Arrays.fill(to, 0, FIXED_HEADER_BYTES, (byte) ' ');
     to[0] = 'P';
     to[1] = 'D';
     to[2] = 'K';
@@ -159,18 +165,18 @@ final class EntryFormat {
     to[FLAGS_AT + 1] = (byte) (entry.compressed() ? 'C' : '-');
     to[FLAGS_AT + 2] = (byte) (entry.tags().isEmpty() ? '-' : 'T');
     to[FLAGS_AT + 3] = '-';
-    Digits.putDecimal(to, SOFT_AT, 16, Math.min(entry.softExpiryMillis(), MILLIS_MAX));
-    Digits.putDecimal(to, START_AT, 16, Math.min(entry.loadStartMillis(), MILLIS_MAX));
-    Digits.putDecimal(to, LOAD_AT, 10, Math.min(entry.loadMillis(), LOAD_MILLIS_MAX));
+    Digits.putDecimal(to, SOFT_EXPIRY_AT, 16, Math.min(entry.softExpiryMillis(), MILLIS_MAX));
+    Digits.putDecimal(to, LOAD_START_AT, 16, Math.min(entry.loadStartMillis(), MILLIS_MAX));
+    Digits.putDecimal(to, LOAD_TIME_AT, 10, Math.min(entry.loadMillis(), LOAD_MILLIS_MAX));
     Digits.putHex(to, EPOCH_AT, entry.epoch());
     Digits.putDecimal(to, SEQ_AT, 10, entry.seq());
     Digits.putDecimal(to, SCHEMA_AT, 10, entry.schemaVersion());
-    to[FIXED - 1] = '\n';
+    to[FIXED_HEADER_BYTES - 1] = '\n';
   }
 
   /** Decodes a stored value. Never throws. */
   static ReadReply decode(byte[] bytes) {
-    if (bytes.length < FIXED) {
+    if (bytes.length < FIXED_HEADER_BYTES) {
       return new ReadReply.Unreadable("shorter than a header");
     }
     if (bytes[0] != 'P' || bytes[1] != 'D' || bytes[2] != 'K') {
@@ -179,7 +185,7 @@ final class EntryFormat {
     if (bytes[3] != '1') {
       return new ReadReply.Unreadable("another version of the format");
     }
-    if (!separated(bytes)) {
+    if (!hasSeparators(bytes)) {
       return new ReadReply.Unreadable("fields of the header out of place");
     }
     byte kind = bytes[FLAGS_AT];
@@ -192,9 +198,9 @@ final class EntryFormat {
       return new ReadReply.Unreadable("unknown flags");
     }
     long length = Digits.decimal(bytes, LENGTH_AT, 4);
-    long soft = Digits.decimal(bytes, SOFT_AT, 16);
-    long start = Digits.decimal(bytes, START_AT, 16);
-    long load = Digits.decimal(bytes, LOAD_AT, 10);
+    long soft = Digits.decimal(bytes, SOFT_EXPIRY_AT, 16);
+    long start = Digits.decimal(bytes, LOAD_START_AT, 16);
+    long load = Digits.decimal(bytes, LOAD_TIME_AT, 10);
     long seq = Digits.decimal(bytes, SEQ_AT, 10);
     long schema = Digits.decimal(bytes, SCHEMA_AT, 10);
     if (length == MALFORMED
@@ -206,7 +212,7 @@ final class EntryFormat {
         || !Digits.isHex(bytes, EPOCH_AT)) {
       return new ReadReply.Unreadable("a number in the header is malformed");
     }
-    if (length < FIXED || length > bytes.length) {
+    if (length < FIXED_HEADER_BYTES || length > bytes.length) {
       return new ReadReply.Unreadable("impossible length of the header");
     }
     if (schema > Integer.MAX_VALUE) {
@@ -228,11 +234,12 @@ final class EntryFormat {
             (int) schema,
             tags,
             Arrays.copyOfRange(bytes, (int) length, bytes.length));
-    return new ReadReply.Found(length == FIXED ? entry : withVersions(entry, bytes, (int) length));
+    return new ReadReply.Found(
+        length == FIXED_HEADER_BYTES ? entry : withVersions(entry, bytes, (int) length));
   }
 
   private static int versionsLength(int count) {
-    return count * VERSION + 2;
+    return count * VERSION_DIGITS + 2;
   }
 
   /** Adds the marker versions that follow the tags. Any other extension is skipped. */
@@ -241,16 +248,16 @@ final class EntryFormat {
     if (tags.equals(StoredEntry.UNREADABLE_TAGS)) {
       return entry;
     }
-    int at = tags.isEmpty() ? FIXED : FIXED + TAG_COUNT;
+    int at = tags.isEmpty() ? FIXED_HEADER_BYTES : FIXED_HEADER_BYTES + TAG_COUNT_DIGITS;
     for (int i = 0; i < tags.size(); i++) {
-      at += TAG_LENGTH + (int) Digits.decimal(bytes, at, TAG_LENGTH);
+      at += TAG_LENGTH_DIGITS + (int) Digits.decimal(bytes, at, TAG_LENGTH_DIGITS);
     }
     Long[] versions = new Long[tags.size() + 1];
     if (end - at < versionsLength(versions.length) || bytes[at] != 'M') {
       return entry;
     }
     for (int i = 0; i < versions.length; i++) {
-      int from = at + 1 + i * VERSION;
+      int from = at + 1 + i * VERSION_DIGITS;
       // Give a damaged version a value that no marker has, so that it causes a miss.
       versions[i] = Digits.isHex(bytes, from) ? Digits.hex(bytes, from) : MALFORMED;
     }
@@ -259,24 +266,27 @@ final class EntryFormat {
 
   /** Parses only the header, for tools. Returns null if Paddock did not write the value. */
   static StoredForm.@Nullable ValueHead head(byte[] bytes) {
-    if (bytes.length < FIXED || bytes[0] != 'P' || bytes[1] != 'D' || bytes[2] != 'K') {
+    if (bytes.length < FIXED_HEADER_BYTES
+        || bytes[0] != 'P'
+        || bytes[1] != 'D'
+        || bytes[2] != 'K') {
       return null;
     }
-    boolean known = bytes[3] == '1' && separated(bytes);
+    boolean known = bytes[3] == '1' && hasSeparators(bytes);
     return new StoredForm.ValueHead(
         known && bytes[FLAGS_AT + 2] == 'T',
-        known ? Math.max(0, Digits.decimal(bytes, START_AT, 16)) : 0);
+        known ? Math.max(0, Digits.decimal(bytes, LOAD_START_AT, 16)) : 0);
   }
 
-  private static boolean separated(byte[] bytes) {
+  private static boolean hasSeparators(byte[] bytes) {
     return bytes[LENGTH_AT - 1] == ' '
         && bytes[FLAGS_AT - 1] == ' '
-        && bytes[SOFT_AT - 1] == ' '
-        && bytes[START_AT - 1] == ' '
-        && bytes[LOAD_AT - 1] == ' '
+        && bytes[SOFT_EXPIRY_AT - 1] == ' '
+        && bytes[LOAD_START_AT - 1] == ' '
+        && bytes[LOAD_TIME_AT - 1] == ' '
         && bytes[EPOCH_AT - 1] == ' '
         && bytes[SEQ_AT - 1] == ' '
         && bytes[SCHEMA_AT - 1] == ' '
-        && bytes[FIXED - 1] == '\n';
+        && bytes[FIXED_HEADER_BYTES - 1] == '\n';
   }
 }

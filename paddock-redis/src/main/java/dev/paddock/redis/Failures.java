@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /** Converts failures to {@link StoreException}s that say whether the command may have run. */
 final class Failures {
-  private static final int KEY_CHARACTERS = 100;
+  private static final int MAX_KEY_LENGTH = 100;
 
   /** Codes with which a server refuses a command before it does anything. */
   private static final Pattern REFUSED =
@@ -28,7 +28,7 @@ final class Failures {
   private static final Pattern READ_ONLY = code("READONLY");
   private static final Pattern NO_SCRIPT = code("NOSCRIPT");
   private static final Pattern WRONG_TYPE = code("WRONGTYPE");
-  private static final Pattern NO_RIGHT = code("NOPERM");
+  private static final Pattern NO_PERMISSION = code("NOPERM");
 
   private Failures() {}
 
@@ -44,8 +44,8 @@ final class Failures {
     return error instanceof RedisReplyException && WRONG_TYPE.matcher(text(error)).find();
   }
 
-  static boolean isNoRight(Throwable error) {
-    return error instanceof RedisReplyException && NO_RIGHT.matcher(text(error)).find();
+  static boolean isNoPermission(Throwable error) {
+    return error instanceof RedisReplyException && NO_PERMISSION.matcher(text(error)).find();
   }
 
   static StoreException of(String operation, Object key, Throwable error) {
@@ -57,7 +57,7 @@ final class Failures {
       return new StoreException(
           operation
               + " of "
-              + shown(key)
+              + abbreviate(key)
               + ": the server answered "
               + withoutMark(message)
               + (READ_ONLY.matcher(message).find()
@@ -66,7 +66,7 @@ final class Failures {
           error,
           mayHaveHappened(message));
     }
-    return new StoreException(operation + " of " + shown(key) + " failed", error, true);
+    return new StoreException(operation + " of " + abbreviate(key) + " failed", error, true);
   }
 
   /** Strips the UNDONE or PARTIAL prefix, and the second ERR that Redis may have added. */
@@ -81,7 +81,7 @@ final class Failures {
     return !UNDONE.matcher(message).find() && !REFUSED.matcher(message).find();
   }
 
-  static StoreException opening(Throwable error) {
+  static StoreException openFailure(Throwable error) {
     if (error instanceof StoreException known) {
       return known;
     }
@@ -92,22 +92,24 @@ final class Failures {
     return new StoreException("the Redis store can't be opened" + why, error, false);
   }
 
-  static StoreException undecodable(String operation, Object key, String why) {
+  static StoreException malformedReply(String operation, Object key, String why) {
     return new StoreException(
-        operation + " of " + shown(key) + ": unexpected reply from the server, " + why, null, true);
+        operation + " of " + abbreviate(key) + ": unexpected reply from the server, " + why,
+        null,
+        true);
   }
 
   static StoreException closed(String operation, Object key) {
     return new StoreException(
-        operation + " of " + shown(key) + ": the store is closed", null, false);
+        operation + " of " + abbreviate(key) + ": the store is closed", null, false);
   }
 
   private static String text(Throwable error) {
     return String.valueOf(error.getMessage());
   }
 
-  private static String shown(Object key) {
+  private static String abbreviate(Object key) {
     String name = key.toString();
-    return name.length() <= KEY_CHARACTERS ? name : name.substring(0, KEY_CHARACTERS) + "...";
+    return name.length() <= MAX_KEY_LENGTH ? name : name.substring(0, MAX_KEY_LENGTH) + "...";
   }
 }

@@ -54,7 +54,7 @@ public final class FencedWrite {
     this.keys = new byte[][] {key, SlotTags.fenceKey(key)};
     this.args =
         new byte[][] {
-          Digits.wide(token),
+          Digits.token(token),
           requireNonNull(uniqueId, "uniqueId").getBytes(UTF_8),
           what.getBytes(US_ASCII),
           value,
@@ -168,9 +168,9 @@ public final class FencedWrite {
    * @throws IllegalArgumentException if the reply is not from this script
    */
   public FenceOutcome outcome(List<byte[]> reply) {
-    long token = Digits.wide(args[0]);
+    long token = Digits.token(args[0]);
     if (reply.size() == 2) {
-      long last = Digits.wide(reply.get(1));
+      long last = Digits.token(reply.get(1));
       String status = new String(reply.get(0), ISO_8859_1);
       if (last >= 0 && status.equals("ACCEPTED")) {
         return new FenceOutcome.Accepted(token);

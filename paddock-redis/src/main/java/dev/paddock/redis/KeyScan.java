@@ -60,7 +60,7 @@ record KeyScan(RedisTransport transport, ScriptCaller scripts, StoreKey pattern,
                 throw Failures.of("SCAN", pattern, Completions.unwrapAll(error));
               }
               if (reply.isEmpty()) {
-                throw Failures.undecodable("SCAN", pattern, "expected a cursor");
+                throw Failures.malformedReply("SCAN", pattern, "expected a cursor");
               }
               String next = new String(reply.get(0), ISO_8859_1);
               return new KeyPage(

@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.redis.Replies.Undecodable;
+import dev.paddock.redis.Replies.MalformedReply;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseReply;
 import java.util.List;
@@ -16,50 +16,50 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes the replies of lock scripts: a status, the server's time and further fields. */
 final class LeaseReplies {
-  private static final int SHORT = 2;
-  private static final int EXPIRY = 3;
-  private static final int LEASE = 4;
-  private static final int INSPECTION = 6;
-  private static final int STATUS_CHARACTERS = 20;
+  private static final int MIN_FIELDS = 2;
+  private static final int EXPIRY_FIELDS = 3;
+  private static final int LEASE_FIELDS = 4;
+  private static final int INSPECTION_FIELDS = 6;
+  private static final int MAX_STATUS_LENGTH = 20;
 
   private LeaseReplies() {}
 
   @FunctionalInterface
   interface Decoder<T> {
-    T decode(List<byte[]> reply) throws Undecodable;
+    T decode(List<byte[]> reply) throws MalformedReply;
   }
 
   /** Decodes a reply and reports its server time to the clock. Only a release has no time. */
   static <T> T decode(@Nullable List<byte[]> reply, Replies.Clock clock, Decoder<T> decoder)
-      throws Undecodable {
+      throws MalformedReply {
     if (reply == null || reply.isEmpty()) {
-      throw new Undecodable("it is too short");
+      throw new MalformedReply("it is too short");
     }
     for (byte[] part : reply) {
       if (part == null) {
-        throw new Undecodable("a part of it is missing");
+        throw new MalformedReply("a part of it is missing");
       }
     }
-    if (reply.size() >= SHORT) {
-      clock.heardMillis(nowMillis(reply));
+    if (reply.size() >= MIN_FIELDS) {
+      clock.recordMillis(nowMillis(reply));
     }
     return decoder.decode(reply);
   }
 
-  static long nowMillis(List<byte[]> reply) throws Undecodable {
+  static long nowMillis(List<byte[]> reply) throws MalformedReply {
     return decimal(reply, 1, 16);
   }
 
   /** Decodes the reply to an acquire, and passes the current holder's token to {@code seen}. */
   static LeaseReply lease(List<byte[]> reply, long validMillis, LongConsumer seen)
-      throws Undecodable {
-    boolean handedOver = reply.size() > LEASE;
-    length(reply, handedOver ? LEASE + 1 : LEASE);
+      throws MalformedReply {
+    boolean handedOver = reply.size() > LEASE_FIELDS;
+    requireLength(reply, handedOver ? LEASE_FIELDS + 1 : LEASE_FIELDS);
     LeaseReply.Status status = status(reply, LeaseReply.Status.class);
     boolean granted = status == LeaseReply.Status.GRANTED;
     long token = token(reply, 2);
     if (granted && token == 0) {
-      throw new Undecodable("its token does not fit its status");
+      throw new MalformedReply("its token does not fit its status");
     }
     seen.accept(token);
     return granted
@@ -67,23 +67,23 @@ final class LeaseReplies {
         : new LeaseReply(status, 0, decimal(reply, 3, 16));
   }
 
-  static LeaseExtension extension(List<byte[]> reply, long validMillis) throws Undecodable {
-    length(reply, SHORT);
+  static LeaseExtension extension(List<byte[]> reply, long validMillis) throws MalformedReply {
+    requireLength(reply, MIN_FIELDS);
     return status(reply, Extension.class) == Extension.EXTENDED
         ? new LeaseExtension(true, validMillis)
         : LeaseExtension.LOST;
   }
 
-  static Boolean release(List<byte[]> reply) throws Undecodable {
-    length(reply, 1);
+  static Boolean release(List<byte[]> reply) throws MalformedReply {
+    requireLength(reply, 1);
     return status(reply, Release.class) == Release.RELEASED;
   }
 
   /** Whether a server still had the owner's lease, and if so its token. */
   record Copy(boolean kept, long token) {}
 
-  static Copy expiry(List<byte[]> reply) throws Undecodable {
-    length(reply, EXPIRY);
+  static Copy expiry(List<byte[]> reply) throws MalformedReply {
+    requireLength(reply, EXPIRY_FIELDS);
     return new Copy(status(reply, Release.class) == Release.RELEASED, token(reply, 2));
   }
 
@@ -95,9 +95,9 @@ final class LeaseReplies {
       long nowMillis,
       @Nullable String holder) {}
 
-  static Inspection inspection(List<byte[]> reply) throws Undecodable {
-    length(reply, INSPECTION);
-    boolean held = status(reply, Holding.class) == Holding.HELD;
+  static Inspection inspection(List<byte[]> reply) throws MalformedReply {
+    requireLength(reply, INSPECTION_FIELDS);
+    boolean held = status(reply, LockState.class) == LockState.HELD;
     return new Inspection(
         held ? new String(reply.get(2), ISO_8859_1) : null,
         token(reply, 3),
@@ -116,20 +116,20 @@ final class LeaseReplies {
     NOT_OWNER
   }
 
-  private enum Holding {
+  private enum LockState {
     FREE,
     HELD
   }
 
-  static void length(List<byte[]> reply, int wanted) throws Undecodable {
+  static void requireLength(List<byte[]> reply, int wanted) throws MalformedReply {
     if (reply.size() != wanted) {
-      throw new Undecodable("it has " + reply.size() + " parts instead of " + wanted);
+      throw new MalformedReply("it has " + reply.size() + " parts instead of " + wanted);
     }
   }
 
-  static <E extends Enum<E>> E status(List<byte[]> reply, Class<E> type) throws Undecodable {
+  static <E extends Enum<E>> E status(List<byte[]> reply, Class<E> type) throws MalformedReply {
     byte[] bytes = reply.get(0);
-    if (bytes.length <= STATUS_CHARACTERS) {
+    if (bytes.length <= MAX_STATUS_LENGTH) {
       String name = new String(bytes, ISO_8859_1);
       for (E constant : type.getEnumConstants()) {
         if (constant.name().equals(name)) {
@@ -137,22 +137,22 @@ final class LeaseReplies {
         }
       }
     }
-    throw new Undecodable("its status is unknown");
+    throw new MalformedReply("its status is unknown");
   }
 
-  static long decimal(List<byte[]> reply, int index, int width) throws Undecodable {
+  static long decimal(List<byte[]> reply, int index, int width) throws MalformedReply {
     byte[] digits = reply.get(index);
     long value = digits.length == width ? Digits.decimal(digits, 0, width) : -1;
     if (value < 0) {
-      throw new Undecodable("part " + index + " is not a number");
+      throw new MalformedReply("part " + index + " is not a number");
     }
     return value;
   }
 
-  static long token(List<byte[]> reply, int index) throws Undecodable {
-    long token = Digits.wide(reply.get(index));
+  static long token(List<byte[]> reply, int index) throws MalformedReply {
+    long token = Digits.token(reply.get(index));
     if (token < 0) {
-      throw new Undecodable("part " + index + " is not a token");
+      throw new MalformedReply("part " + index + " is not a token");
     }
     return token;
   }

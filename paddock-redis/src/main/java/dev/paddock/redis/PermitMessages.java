@@ -42,21 +42,21 @@ final class PermitMessages {
     }
     return new byte[][] {
       report.toString().getBytes(US_ASCII),
-      ScriptArguments.plain(request.knownProcesses()),
-      ScriptArguments.plain(request.membershipMillis()),
+      ScriptArguments.unpadded(request.knownProcesses()),
+      ScriptArguments.unpadded(request.membershipMillis()),
       channels
     };
   }
 
   static PermitReply reply(@Nullable List<byte[]> reply, Replies.Clock clock)
-      throws Replies.Undecodable {
+      throws Replies.MalformedReply {
     return Replies.decode(reply, clock, (status, rest) -> parse(requireNonNull(reply).get(0)));
   }
 
-  private static PermitReply parse(byte[] reply) throws Replies.Undecodable {
+  private static PermitReply parse(byte[] reply) throws Replies.MalformedReply {
     Matcher parts = REPLY.matcher(new String(reply, US_ASCII));
     if (!parts.matches()) {
-      throw new Replies.Undecodable("it does not describe permits");
+      throw new Replies.MalformedReply("it does not describe permits");
     }
     return new PermitReply(
         Integer.parseInt(parts.group(1)),

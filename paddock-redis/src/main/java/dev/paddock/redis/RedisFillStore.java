@@ -73,7 +73,7 @@ public final class RedisFillStore implements FillStore {
       ScriptText.withRules(List.of("common"), List.of("rules"), "PERMITS");
 
   private static final byte[] NOTHING = {};
-  private static final byte[] CHANGES = "pdk:changes:".getBytes(US_ASCII);
+  private static final byte[] CHANGE_CHANNEL_PREFIX = "pdk:changes:".getBytes(US_ASCII);
   private static final byte[] YES = {'1'};
   private static final byte[] NO = {'0'};
   private static final byte[] ADOPTED = {'A'};
@@ -85,7 +85,7 @@ public final class RedisFillStore implements FillStore {
   private final Environment environment;
   private final ServerClocks clocks;
   private final ScriptCaller scripts;
-  private final byte[] channels;
+  private final byte[] publishMode;
   private final ValueForm form;
   private final @Nullable MarkerStore markers;
   private final AtomicBoolean closed;
@@ -104,7 +104,7 @@ public final class RedisFillStore implements FillStore {
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
     this.markers = form == ValueForm.ADOPTED ? null : new RedisMarkerStore(scripts, closed::get);
-    this.channels = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
+    this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
     this.adopted =
         form == ValueForm.ADOPTED
             ? this
@@ -163,12 +163,12 @@ public final class RedisFillStore implements FillStore {
     return read(key, true);
   }
 
-  private CompletionStage<ReadReply> read(StoreKey key, boolean here) {
+  private CompletionStage<ReadReply> read(StoreKey key, boolean mayBlock) {
     if (closed.get()) {
       return CompletableFuture.failedFuture(Failures.closed("GET", key));
     }
-    Reading reading = new Reading(key);
-    readInto(reading, here);
+    PendingRead reading = new PendingRead(key);
+    readInto(reading, mayBlock);
     return reading;
   }
 
@@ -193,13 +193,13 @@ public final class RedisFillStore implements FillStore {
     }
     for (int i = 0; i < keys.size(); i++) {
       StoreKey key = keys.get(i);
-      Reading reading = new Reading(key);
+      PendingRead reading = new PendingRead(key);
       all.add(reading);
       values
           .get(i)
           .whenComplete(
               (bytes, error) -> {
-                if (error != null && Failures.isNoRight(Completions.unwrapAll(error))) {
+                if (error != null && Failures.isNoPermission(Completions.unwrapAll(error))) {
                   // The ACL may allow GET but not MGET.
                   readInto(reading, false);
                 } else {
@@ -210,21 +210,21 @@ public final class RedisFillStore implements FillStore {
     return all;
   }
 
-  private void readInto(Reading reading, boolean here) {
+  private void readInto(PendingRead reading, boolean mayBlock) {
     byte[] name = form.valueKey(reading.key);
     try {
-      (here ? transport.getHere(name) : transport.get(name)).whenComplete(reading);
+      (mayBlock ? transport.getHere(name) : transport.get(name)).whenComplete(reading);
     } catch (RuntimeException e) {
       reading.accept(null, e);
     }
   }
 
   /** A pending read. It is both the callback and the result, which saves an allocation. */
-  private final class Reading extends CompletableFuture<ReadReply>
+  private final class PendingRead extends CompletableFuture<ReadReply>
       implements BiConsumer<byte @Nullable [], @Nullable Throwable> {
     private final StoreKey key;
 
-    Reading(StoreKey key) {
+    PendingRead(StoreKey key) {
       this.key = key;
     }
 
@@ -253,28 +253,28 @@ public final class RedisFillStore implements FillStore {
   private void acquire(
       AcquireRequest request,
       long validForMillis,
-      boolean again,
+      boolean mayRetry,
       CompletableFuture<AcquireReply> result) {
     StoreKey key = request.key();
     StoredEntry seen = request.seen();
     byte[][] args = {
       ScriptArguments.grant(request.owner(), request.newEpoch(), 1),
       ScriptArguments.millis(request.leaseMillis()),
-      ScriptArguments.plain(request.graceMillis()),
+      ScriptArguments.unpadded(request.graceMillis()),
       notAfter(key, validForMillis),
       request.mode().name().getBytes(US_ASCII),
       request.degraded() ? YES : NO,
       seen == null ? NOTHING : form.identity(seen),
-      channels
+      publishMode
     };
     if (request.note() != 0) {
       args =
-          ScriptArguments.with(
+          ScriptArguments.append(
               args,
               form == ValueForm.ADOPTED ? ADOPTED : NOTHING,
               ScriptArguments.note(request.note(), request.takeOverEpoch(), request.takeOverSeq()));
     } else if (form == ValueForm.ADOPTED) {
-      args = ScriptArguments.with(args, ADOPTED);
+      args = ScriptArguments.append(args, ADOPTED);
     }
     long asked = environment.nanoTime();
     call(Script.GET_OR_ACQUIRE, key, args, (status, rest) -> Replies.acquire(status, rest, form))
@@ -285,7 +285,7 @@ public final class RedisFillStore implements FillStore {
                 return;
               }
               long left = validForMillis - millisSince(asked);
-              if (reply.status() == AcquireReply.Status.TOO_LATE && again && left > 0) {
+              if (reply.status() == AcquireReply.Status.TOO_LATE && mayRetry && left > 0) {
                 acquire(request, left, false, result);
               } else {
                 result.complete(reply);
@@ -301,11 +301,11 @@ public final class RedisFillStore implements FillStore {
     byte[][] args = {
       ScriptArguments.grant(request.owner(), entry.epoch(), entry.seq()),
       delete ? NOTHING : form.encode(entry),
-      delete ? DELETE : ScriptArguments.plain(form.ttlMillis(entry, request.ttlMillis())),
-      channels
+      delete ? DELETE : ScriptArguments.unpadded(form.ttlMillis(entry, request.ttlMillis())),
+      publishMode
     };
     if (form == ValueForm.ADOPTED && request.receipt() != FillRequest.Receipt.NONE) {
-      args = ScriptArguments.with(args, ScriptArguments.receipt(request));
+      args = ScriptArguments.append(args, ScriptArguments.receipt(request));
     }
     return call(form.fillScript, "FILL", request.key(), args, Replies::fill);
   }
@@ -313,8 +313,8 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<PutOutcome> put(
       StoreKey key, StoredEntry entry, long ttlMillis, long validForMillis) {
-    ScriptArguments.atLeast(1, ttlMillis, "ttlMillis");
-    ScriptArguments.atLeast(1, validForMillis, "validForMillis");
+    ScriptArguments.requireAtLeast(1, ttlMillis, "ttlMillis");
+    ScriptArguments.requireAtLeast(1, validForMillis, "validForMillis");
     if (entry.epoch() != StoredEntry.NO_EPOCH) {
       throw new IllegalArgumentException("a value that is put has no epoch");
     }
@@ -328,13 +328,13 @@ public final class RedisFillStore implements FillStore {
       byte[] bytes,
       long ttlMillis,
       long validForMillis,
-      boolean again,
+      boolean mayRetry,
       CompletableFuture<PutOutcome> result) {
     byte[][] args = {
       bytes,
-      ScriptArguments.plain(ttlMillis),
+      ScriptArguments.unpadded(ttlMillis),
       notAfter(key, validForMillis),
-      channels,
+      publishMode,
       changeChannel(key.space())
     };
     long asked = environment.nanoTime();
@@ -346,7 +346,7 @@ public final class RedisFillStore implements FillStore {
                 return;
               }
               long left = validForMillis - millisSince(asked);
-              if (reply == PutOutcome.TOO_LATE && again && left > 0) {
+              if (reply == PutOutcome.TOO_LATE && mayRetry && left > 0) {
                 put(key, bytes, ttlMillis, left, false, result);
               } else {
                 result.complete(reply);
@@ -366,9 +366,9 @@ public final class RedisFillStore implements FillStore {
 
   private CompletionStage<Void> invalidate(
       String operation, StoreKey key, byte[] mode, long holdOffMillis) {
-    ScriptArguments.atLeast(0, holdOffMillis, "holdOffMillis");
+    ScriptArguments.requireAtLeast(0, holdOffMillis, "holdOffMillis");
     byte[][] args = {
-      mode, ScriptArguments.millis(holdOffMillis), channels, changeChannel(key.space())
+      mode, ScriptArguments.millis(holdOffMillis), publishMode, changeChannel(key.space())
     };
     return done(call(Script.INVALIDATE, operation, key, args, Replies::done));
   }
@@ -438,8 +438,9 @@ public final class RedisFillStore implements FillStore {
     if (space.length == 0 || form == ValueForm.ADOPTED) {
       return NOTHING;
     }
-    byte[] channel = Arrays.copyOf(CHANGES, CHANGES.length + space.length);
-    System.arraycopy(space, 0, channel, CHANGES.length, space.length);
+    byte[] channel =
+        Arrays.copyOf(CHANGE_CHANNEL_PREFIX, CHANGE_CHANNEL_PREFIX.length + space.length);
+    System.arraycopy(space, 0, channel, CHANGE_CHANNEL_PREFIX.length, space.length);
     return channel;
   }
 
@@ -452,8 +453,8 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<ExtendOutcome> extend(
       StoreKey key, String owner, long epoch, long leaseMillis, long graceMillis, long note) {
-    ScriptArguments.atLeast(1, leaseMillis, "leaseMillis");
-    ScriptArguments.atLeast(leaseMillis + 1, graceMillis, "graceMillis");
+    ScriptArguments.requireAtLeast(1, leaseMillis, "leaseMillis");
+    ScriptArguments.requireAtLeast(leaseMillis + 1, graceMillis, "graceMillis");
     byte[][] args = {
       owner.getBytes(US_ASCII),
       Digits.hex(epoch),
@@ -461,7 +462,7 @@ public final class RedisFillStore implements FillStore {
       ScriptArguments.millis(graceMillis)
     };
     if (note != 0) {
-      args = ScriptArguments.with(args, ScriptArguments.note(note, 0, 0), channels);
+      args = ScriptArguments.append(args, ScriptArguments.note(note, 0, 0), publishMode);
     }
     return call(Script.EXTEND, key, args, Replies::extend);
   }
@@ -475,7 +476,7 @@ public final class RedisFillStore implements FillStore {
   @Override
   public CompletionStage<Boolean> releaseAndTally(
       StoreKey key, String owner, long graceMillis, long amount) {
-    ScriptArguments.atLeast(1, amount, "amount");
+    ScriptArguments.requireAtLeast(1, amount, "amount");
     return release(key, owner, 0, graceMillis, ("T" + amount).getBytes(US_ASCII));
   }
 
@@ -486,16 +487,16 @@ public final class RedisFillStore implements FillStore {
 
   private CompletionStage<Boolean> release(
       StoreKey key, String owner, long coolDownMillis, long graceMillis, byte[] option) {
-    ScriptArguments.atLeast(0, coolDownMillis, "coolDownMillis");
-    ScriptArguments.atLeast(1, graceMillis, "graceMillis");
+    ScriptArguments.requireAtLeast(0, coolDownMillis, "coolDownMillis");
+    ScriptArguments.requireAtLeast(1, graceMillis, "graceMillis");
     byte[][] args = {
       owner.getBytes(US_ASCII),
       ScriptArguments.millis(coolDownMillis),
       ScriptArguments.millis(graceMillis),
-      channels
+      publishMode
     };
     if (option.length > 0) {
-      args = ScriptArguments.with(args, option);
+      args = ScriptArguments.append(args, option);
     }
     return call(Script.RELEASE, key, args, Replies::release);
   }
@@ -540,7 +541,7 @@ public final class RedisFillStore implements FillStore {
         "PERMITS",
         key,
         new byte[][] {key.bytes()},
-        PermitMessages.arguments(request, channels),
+        PermitMessages.arguments(request, publishMode),
         PermitMessages::reply);
   }
 

@@ -60,16 +60,16 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   private static final Duration LEASE_TIME_MIN = Duration.ofMillis(10);
   private static final Duration LEASE_TIME_MAX = Duration.ofDays(1);
 
-  private static final byte[] NO_TURN = {};
+  private static final byte[] EMPTY_QUEUE = {};
 
   private final RedisTransport transport;
   private final Environment environment;
   private final ServerClocks clocks;
   private final ScriptCaller scripts;
-  private final byte[] channels;
-  private final String place;
-  private final ConcurrentHashMap<String, LeaseLine> lines = new ConcurrentHashMap<>();
-  private final int acks;
+  private final byte[] publishMode;
+  private final String queueEntry;
+  private final ConcurrentHashMap<String, LeaseQueue> queues = new ConcurrentHashMap<>();
+  private final int requiredAcks;
   private final long ackMillis;
   private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -82,16 +82,16 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       RedisTransport transport,
       Environment environment,
       ServerClocks clocks,
-      int acks,
+      int requiredAcks,
       long ackMillis) {
-    this.acks = acks;
+    this.requiredAcks = requiredAcks;
     this.ackMillis = ackMillis;
     this.transport = transport;
     this.environment = environment;
     this.clocks = clocks;
     this.scripts = new ScriptCaller(transport, environment, clocks);
-    this.place = LeaseLine.newPlace(environment);
-    this.channels = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
+    this.queueEntry = LeaseQueue.newEntry(environment);
+    this.publishMode = new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
   /**
@@ -190,24 +190,24 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   /** Returns false if the store waits for replicas, because a release must not wait for them. */
   @Override
   public boolean handsOver() {
-    return acks == 0;
+    return requiredAcks == 0;
   }
 
   @Override
   public Duration patience(Duration commandTimeout) {
-    return acks == 0 ? commandTimeout : commandTimeout.multipliedBy(2);
+    return requiredAcks == 0 ? commandTimeout : commandTimeout.multipliedBy(2);
   }
 
   /** Waits for replicas if the command wrote a lease, and fails if too few acknowledge it. */
-  private <T> CompletionStage<T> acknowledged(
+  private <T> CompletionStage<T> awaitAcks(
       String operation, String name, Object server, T reply, boolean written) {
-    if (!written || !(transport instanceof ReplicaAcks replicas) || acks == 0) {
+    if (!written || !(transport instanceof ReplicaAcks replicas) || requiredAcks == 0) {
       return CompletableFuture.completedFuture(reply);
     }
     byte[] key = LeaseKeys.of(name)[0];
     CompletionStage<Long> acknowledging;
     try {
-      acknowledging = replicas.awaitReplicas(acks, ackMillis);
+      acknowledging = replicas.awaitReplicas(requiredAcks, ackMillis);
     } catch (RuntimeException e) {
       acknowledging = CompletableFuture.failedFuture(e);
     }
@@ -217,7 +217,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
           if (error != null) {
             result.completeExceptionally(
                 Failures.of(operation, "the lease " + name, Completions.unwrapAll(error)));
-          } else if (count >= acks && server.equals(transport.nodeOf(key))) {
+          } else if (count >= requiredAcks && server.equals(transport.nodeOf(key))) {
             result.complete(reply);
           } else {
             result.completeExceptionally(
@@ -226,8 +226,8 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                         + " of the lease "
                         + name
                         + ": "
-                        + (count < acks
-                            ? count + " of " + acks + " replicas acknowledged it"
+                        + (count < requiredAcks
+                            ? count + " of " + requiredAcks + " replicas acknowledged it"
                             : "the connection was lost before replicas could acknowledge it")
                         + " within "
                         + ackMillis
@@ -248,35 +248,35 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
   public CompletionStage<LeaseReply> acquire(LeaseRequest request) {
     hasRequestedLease = true;
     CompletableFuture<LeaseReply> result = new CompletableFuture<>();
-    LeaseLine line = lines.get(request.name());
-    byte[] turn =
-        line == null
+    LeaseQueue queue = queues.get(request.name());
+    byte[] waiters =
+        queue == null
                 || !request.predecessor().isEmpty()
                 || request.waiting() == LeaseRequest.Waiting.NOBODY
-            ? NO_TURN
-            : line.takeTurn().getBytes(ISO_8859_1);
-    acquire(request, turn, request.validForMillis(), true, result);
+            ? EMPTY_QUEUE
+            : queue.takeQueue().getBytes(ISO_8859_1);
+    acquire(request, waiters, request.validForMillis(), true, result);
     return result;
   }
 
   private void acquire(
       LeaseRequest request,
-      byte[] turn,
+      byte[] waiters,
       long validForMillis,
-      boolean again,
+      boolean mayRetry,
       CompletableFuture<LeaseReply> result) {
     byte[][] keys = LeaseKeys.of(request.name());
     byte[][] args = {
       request.owner().getBytes(US_ASCII),
-      ScriptArguments.plain(request.leaseMillis()),
+      ScriptArguments.unpadded(request.leaseMillis()),
       ScriptArguments.millis(
           clocks.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
       request.waiting().name().getBytes(US_ASCII),
-      place.getBytes(US_ASCII),
-      turn,
+      queueEntry.getBytes(US_ASCII),
+      waiters,
       request.holder().getBytes(UTF_8),
       request.predecessor().getBytes(US_ASCII),
-      Digits.wide(Math.min(greatestToken.get(), Long.MAX_VALUE - 1) + 1)
+      Digits.token(Math.min(greatestToken.get(), Long.MAX_VALUE - 1) + 1)
     };
     long asked = environment.nanoTime();
     Object server = transport.nodeOf(keys[0]);
@@ -288,7 +288,9 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                 request.name(),
                 keys,
                 args,
-                reply -> LeaseReplies.lease(reply, validMillis(request.leaseMillis()), this::saw));
+                reply ->
+                    LeaseReplies.lease(
+                        reply, validMillis(request.leaseMillis()), this::recordToken));
     CompletionStage<LeaseReply> sent =
         request.predecessor().isEmpty()
             ? command.get()
@@ -296,7 +298,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
                 transport, keys[0], request.name(), command, LeaseReply::handedOver);
     sent.thenCompose(
             reply ->
-                acknowledged(
+                awaitAcks(
                     "ACQUIRE",
                     request.name(),
                     server,
@@ -311,22 +313,22 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
               long left =
                   validForMillis - TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - asked);
               // Retry once: the estimate of the server's clock may have been off until this reply.
-              if (reply.status() == LeaseReply.Status.TOO_LATE && again && left > 0) {
-                acquire(request, turn, left, false, result);
+              if (reply.status() == LeaseReply.Status.TOO_LATE && mayRetry && left > 0) {
+                acquire(request, waiters, left, false, result);
               } else {
                 result.complete(reply);
               }
             });
   }
 
-  private void saw(long token) {
+  private void recordToken(long token) {
     greatestToken.accumulateAndGet(token, Math::max);
   }
 
   @Override
   public CompletionStage<LeaseExtension> extend(
       String name, String owner, long token, long leaseMillis) {
-    ScriptArguments.atLeast(1, leaseMillis, "leaseMillis");
+    ScriptArguments.requireAtLeast(1, leaseMillis, "leaseMillis");
     byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.millis(leaseMillis)};
     byte[][] keys = LeaseKeys.leaseOnly(name);
     Object server = transport.nodeOf(keys[0]);
@@ -338,22 +340,22 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
             keys,
             args,
             reply -> LeaseReplies.extension(reply, validMillis(leaseMillis)));
-    return acks == 0
+    return requiredAcks == 0
         ? extending
         : extending.thenCompose(
-            reply -> acknowledged("EXTEND", name, server, reply, reply.extended()));
+            reply -> awaitAcks("EXTEND", name, server, reply, reply.extended()));
   }
 
   @Override
   public CompletionStage<Boolean> release(String name, String owner) {
-    byte[][] args = {owner.getBytes(US_ASCII), channels};
+    byte[][] args = {owner.getBytes(US_ASCII), publishMode};
     return end(LeaseScript.LEASE_RELEASE, name, args, LeaseReplies::release);
   }
 
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
-    ScriptArguments.atLeast(1, millis, "millis");
-    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.plain(millis), channels};
+    ScriptArguments.requireAtLeast(1, millis, "millis");
+    byte[][] args = {owner.getBytes(US_ASCII), ScriptArguments.unpadded(millis), publishMode};
     return end(LeaseScript.LEASE_EXPIRE, name, args, reply -> LeaseReplies.expiry(reply).kept());
   }
 
@@ -374,15 +376,15 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     if (closed.get()) {
       return NoHints.INSTANCE;
     }
-    LeaseLine line =
-        new LeaseLine(
+    LeaseQueue queue =
+        new LeaseQueue(
             environment,
-            place,
+            queueEntry,
             onHint,
-            ended -> lines.remove(name, ended),
+            ended -> queues.remove(name, ended),
             onMessage -> transport.subscribe(LeaseKeys.of(name)[0], onMessage));
-    lines.put(name, line);
-    return line;
+    queues.put(name, queue);
+    return queue;
   }
 
   @Override
@@ -392,7 +394,7 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
     long sentNanos = environment.nanoTime();
     Function<LeaseReplies.Inspection, LeaseInspection> report =
         inspection -> {
-          saw(inspection.token());
+          recordToken(inspection.token());
           long halfMillis = TimeUnit.NANOSECONDS.toMillis((environment.nanoTime() - sentNanos) / 2);
           return new LeaseInspection(
               name,
@@ -435,14 +437,14 @@ public final class RedisLeaseStore implements LeaseStore, LeaseExpiry {
       byte[][] keys,
       byte[][] args,
       LeaseReplies.Decoder<T> decoder) {
-    String shown = "the lease " + name;
+    String subject = "the lease " + name;
     if (closed.get()) {
-      return CompletableFuture.failedFuture(Failures.closed(operation, shown));
+      return CompletableFuture.failedFuture(Failures.closed(operation, subject));
     }
     return scripts.call(
         script.text(),
         operation,
-        shown,
+        subject,
         keys,
         args,
         (reply, clock) -> LeaseReplies.decode(reply, clock, decoder));

@@ -23,7 +23,7 @@ final class RedisMarkerStore implements MarkerStore {
   static final ScriptText READ = script("READ_MARKER");
 
   private static final byte[] NOTHING = {};
-  private static final int LOG_ENTRY = 8;
+  private static final int LOG_ENTRY_LENGTH = 8;
 
   private final ScriptCaller scripts;
   private final BooleanSupplier closed;
@@ -69,7 +69,7 @@ final class RedisMarkerStore implements MarkerStore {
 
   @Override
   public CompletionStage<TagLog> readLog(byte[] space, long from) {
-    ScriptArguments.atLeast(0, from, "from");
+    ScriptArguments.requireAtLeast(0, from, "from");
     return call(
         READ,
         "READ_MARKER",
@@ -82,11 +82,11 @@ final class RedisMarkerStore implements MarkerStore {
   private static TagLog log(Marker marker, long from, String entries) {
     // An evicted log is too short, or a later append has padded it with zero bytes.
     boolean complete =
-        entries.length() == (marker.logLength() - from) * LOG_ENTRY
+        entries.length() == (marker.logLength() - from) * LOG_ENTRY_LENGTH
             && entries.chars().allMatch(HexFormat::isHexDigit);
     Set<Integer> hashes = new HashSet<>();
-    for (int at = 0; complete && at < entries.length(); at += LOG_ENTRY) {
-      hashes.add(HexFormat.fromHexDigits(entries, at, at + LOG_ENTRY));
+    for (int at = 0; complete && at < entries.length(); at += LOG_ENTRY_LENGTH) {
+      hashes.add(HexFormat.fromHexDigits(entries, at, at + LOG_ENTRY_LENGTH));
     }
     return new TagLog(marker.version(), marker.logLength(), complete, hashes);
   }

@@ -55,14 +55,14 @@ final class RedlockAcquire {
       new LeaseReply(LeaseReply.Status.HELD, 0, 0, false, true);
 
   private final RedlockGroup group;
-  private final RedlockKeeper keeper;
-  private final RedlockLeftovers leftovers;
+  private final RedlockMonitor monitor;
+  private final RedlockCleanup cleanup;
   private final LeaseRequest request;
   private final byte[][] keys;
   private final byte[] bucket;
-  private final String shown;
+  private final String subject;
   private final long startNanos;
-  private final Serial turns = new Serial(RedlockGroup::taskFailed);
+  private final Serial serial = new Serial(RedlockGroup::taskFailed);
   private final CompletableFuture<LeaseReply> result = new CompletableFuture<>();
 
   private final @Nullable Vote[] votes;
@@ -71,23 +71,23 @@ final class RedlockAcquire {
   private final @Nullable Commit[] commits;
   private final boolean[] commitAnswered;
   private final @Nullable StoreException[] commitFailures;
-  private @Nullable Round<Vote> voting;
-  private @Nullable Round<Commit> committing;
+  private @Nullable Round<Vote> voteRound;
+  private @Nullable Round<Commit> commitRound;
   private long commitDeadlineNanos;
-  private long committed;
+  private long commitToken;
   private long lastVoteNanos;
-  private boolean over;
+  private boolean finished;
   private boolean granted;
 
   private RedlockAcquire(
-      RedlockGroup group, RedlockKeeper keeper, RedlockLeftovers leftovers, LeaseRequest request) {
+      RedlockGroup group, RedlockMonitor monitor, RedlockCleanup cleanup, LeaseRequest request) {
     this.group = group;
-    this.keeper = keeper;
-    this.leftovers = leftovers;
+    this.monitor = monitor;
+    this.cleanup = cleanup;
     this.request = request;
     this.keys = RedlockKeys.of(request.name());
     this.bucket = RedlockKeys.bucket(request.name());
-    this.shown = "the lease " + request.name();
+    this.subject = "the lease " + request.name();
     this.startNanos = group.environment().nanoTime();
     this.votes = new Vote[group.size()];
     this.failures = new StoreException[group.size()];
@@ -98,53 +98,53 @@ final class RedlockAcquire {
   }
 
   static CompletionStage<LeaseReply> start(
-      RedlockGroup group, RedlockKeeper keeper, RedlockLeftovers leftovers, LeaseRequest request) {
-    RedlockAcquire attempt = new RedlockAcquire(group, keeper, leftovers, request);
-    attempt.turns.execute(attempt::vote);
+      RedlockGroup group, RedlockMonitor monitor, RedlockCleanup cleanup, LeaseRequest request) {
+    RedlockAcquire attempt = new RedlockAcquire(group, monitor, cleanup, request);
+    attempt.serial.execute(attempt::vote);
     return attempt.result;
   }
 
   private void vote() {
     Round<Vote> round =
         new Round<>(
-            turns,
+            serial,
             group.environment(),
             group.servers(),
             group.size(),
             group.timeoutNanos(),
-            this::ask,
-            new Round.Taker<>() {
+            this::requestVote,
+            new Round.Listener<>() {
               @Override
-              public void answered(
+              public void onResult(
                   RedlockServer server, @Nullable Vote vote, @Nullable StoreException error) {
                 onVote(server, vote, error);
               }
 
               @Override
-              public void late(RedlockServer server, Vote vote) {
+              public void onLateReply(RedlockServer server, Vote vote) {
                 onLateVote(server, vote);
               }
             });
-    voting = round;
+    voteRound = round;
     round.start();
   }
 
-  private CompletionStage<Vote> ask(RedlockServer server) {
+  private CompletionStage<Vote> requestVote(RedlockServer server) {
     CompletableFuture<Vote> vote = new CompletableFuture<>();
     // A vote after the timeout would not count, so the server need not grant it.
     long validForMillis =
         Math.min(
             request.validForMillis(),
             Math.max(1, TimeUnit.NANOSECONDS.toMillis(group.timeoutNanos())));
-    ask(server, validForMillis, true, vote);
+    requestVote(server, validForMillis, true, vote);
     return vote;
   }
 
-  private void ask(
-      RedlockServer server, long validForMillis, boolean again, CompletableFuture<Vote> result) {
+  private void requestVote(
+      RedlockServer server, long validForMillis, boolean mayRetry, CompletableFuture<Vote> result) {
     byte[][] args = {
       RedlockGroup.ascii(request.owner()),
-      ScriptArguments.plain(request.leaseMillis()),
+      ScriptArguments.unpadded(request.leaseMillis()),
       ScriptArguments.millis(
           server.nowMillis(keys[0]) + Math.min(validForMillis, ScriptArguments.MILLIS_MAX)),
       RedlockGroup.ascii(request.waiting().name()),
@@ -156,7 +156,7 @@ final class RedlockAcquire {
         .vote(
             RedlockScript.REDLOCK_ACQUIRE.text(),
             "ACQUIRE",
-            shown,
+            subject,
             keys,
             args,
             RedlockReplies::vote)
@@ -167,9 +167,9 @@ final class RedlockAcquire {
                       - TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - startNanos);
               if (error != null) {
                 result.completeExceptionally(error);
-              } else if (vote.status() == VoteStatus.TOO_LATE && again && left > 0) {
+              } else if (vote.status() == VoteStatus.TOO_LATE && mayRetry && left > 0) {
                 // Retry once: this reply has corrected the estimate of the server's clock.
-                ask(server, left, false, result);
+                requestVote(server, left, false, result);
               } else {
                 result.complete(vote);
               }
@@ -185,7 +185,7 @@ final class RedlockAcquire {
       lastVoteNanos = group.environment().nanoTime();
     }
     if (vote != null && vote.status() == VoteStatus.AMNESIA) {
-      keeper.noticed(server);
+      monitor.checkSoon(server);
     }
     decide();
   }
@@ -194,8 +194,8 @@ final class RedlockAcquire {
     if (vote.status() != VoteStatus.GRANTED || granted) {
       return;
     }
-    if (over) {
-      leftovers.release(List.of(server), request.name(), request.owner(), request.leaseMillis());
+    if (finished) {
+      cleanup.release(List.of(server), request.name(), request.owner(), request.leaseMillis());
       return;
     }
     votes[server.index()] = vote;
@@ -213,10 +213,10 @@ final class RedlockAcquire {
   }
 
   private void decide() {
-    if (over) {
+    if (finished) {
       return;
     }
-    if (committing != null) {
+    if (commitRound != null) {
       decideCommit();
       return;
     }
@@ -285,12 +285,12 @@ final class RedlockAcquire {
       bucket,
       group.fingerprint()
     };
-    if (committing != null) {
-      committing.end();
+    if (commitRound != null) {
+      commitRound.end();
     }
     Round<Commit> round =
         new Round<>(
-            turns,
+            serial,
             group.environment(),
             asked,
             group.size(),
@@ -299,7 +299,7 @@ final class RedlockAcquire {
                 server.vote(
                     RedlockScript.REDLOCK_COMMIT.text(),
                     "COMMIT",
-                    shown,
+                    subject,
                     keys,
                     args,
                     RedlockReplies::commit),
@@ -308,12 +308,12 @@ final class RedlockAcquire {
               commits[server.index()] = commit;
               commitFailures[server.index()] = error;
               if (commit != null && commit.status() == CommitStatus.AMNESIA) {
-                keeper.noticed(server);
+                monitor.checkSoon(server);
               }
               decide();
             });
-    committing = round;
-    committed = token;
+    commitRound = round;
+    commitToken = token;
     round.start();
   }
 
@@ -322,7 +322,7 @@ final class RedlockAcquire {
     int behind = 0;
     int lost = 0;
     int awaited = 0;
-    long greatest = committed;
+    long greatest = commitToken;
     for (int i = 0; i < group.size(); i++) {
       Commit commit = commits[i];
       if (commit == null) {
@@ -341,7 +341,7 @@ final class RedlockAcquire {
       }
     }
     if (ok >= group.majority()) {
-      grant(committed);
+      grant(commitToken);
     } else if (ok + awaited < group.majority()) {
       if (behind > 0
           && ok + awaited + behind >= group.majority()
@@ -349,21 +349,21 @@ final class RedlockAcquire {
         commit(greatest);
       } else if (ok + behind + lost >= group.majority()) {
         // This attempt's votes have expired, which does not mean that another owner has the lock.
-        giveBack();
+        releaseVotes();
         result.complete(CONTESTED);
       } else {
-        fail("too few servers committed the token " + committed);
+        fail("too few servers committed the token " + commitToken);
       }
     }
   }
 
   private void end() {
-    over = true;
-    if (voting != null) {
-      voting.end();
+    finished = true;
+    if (voteRound != null) {
+      voteRound.end();
     }
-    if (committing != null) {
-      committing.end();
+    if (commitRound != null) {
+      commitRound.end();
     }
   }
 
@@ -376,23 +376,23 @@ final class RedlockAcquire {
   }
 
   private void refuse() {
-    giveBack();
-    result.complete(held());
+    releaseVotes();
+    result.complete(heldReply());
   }
 
   private void split() {
     end();
-    List<RedlockServer> unsure = mayHold();
+    List<RedlockServer> unsure = possibleHolders();
     unsure.removeIf(server -> isGranted(server.index()));
-    leftovers.release(unsure, request.name(), request.owner(), request.leaseMillis());
-    LeaseReply held = held();
-    new RedlockSplit(group, leftovers, request, votes, startNanos + 2 * group.timeoutNanos())
+    cleanup.release(unsure, request.name(), request.owner(), request.leaseMillis());
+    LeaseReply held = heldReply();
+    new RedlockSplit(group, cleanup, request, votes, startNanos + 2 * group.timeoutNanos())
         .settle(lastVoteNanos - startNanos)
         .thenAccept(isHeld -> result.complete(isHeld ? held : CONTESTED));
   }
 
   /** Builds a refusal with the time until a majority is free, unless the holder extends. */
-  private LeaseReply held() {
+  private LeaseReply heldReply() {
     List<Long> ends = new ArrayList<>();
     for (int i = 0; i < group.size(); i++) {
       if (isHeld(i) || isGranted(i)) {
@@ -404,7 +404,7 @@ final class RedlockAcquire {
   }
 
   private void fail(String why) {
-    boolean mayHold = giveBack();
+    boolean mayHold = releaseVotes();
     List<String> each = new ArrayList<>();
     int forgetful = 0;
     for (RedlockServer server : group.servers()) {
@@ -430,7 +430,7 @@ final class RedlockAcquire {
     result.completeExceptionally(
         new StoreException(
             "ACQUIRE of "
-                + shown
+                + subject
                 + ": "
                 + why
                 + ", "
@@ -449,14 +449,14 @@ final class RedlockAcquire {
   }
 
   /** Releases the lease on every server that may hold it. Returns false if there is none. */
-  private boolean giveBack() {
+  private boolean releaseVotes() {
     end();
-    List<RedlockServer> mayHold = mayHold();
-    leftovers.release(mayHold, request.name(), request.owner(), request.leaseMillis());
+    List<RedlockServer> mayHold = possibleHolders();
+    cleanup.release(mayHold, request.name(), request.owner(), request.leaseMillis());
     return !mayHold.isEmpty();
   }
 
-  private List<RedlockServer> mayHold() {
+  private List<RedlockServer> possibleHolders() {
     List<RedlockServer> mayHold = new ArrayList<>();
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];

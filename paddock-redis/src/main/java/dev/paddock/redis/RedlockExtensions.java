@@ -28,7 +28,7 @@ final class RedlockExtensions {
   private final RedlockGroup group;
 
   /** The latest extension of each owner, until all servers have answered or the owner releases. */
-  private final Map<String, Extending> restoring = new ConcurrentHashMap<>();
+  private final Map<String, Extension> restoring = new ConcurrentHashMap<>();
 
   private volatile String holder = "";
 
@@ -46,7 +46,7 @@ final class RedlockExtensions {
     byte[][] args = {
       RedlockGroup.ascii(owner), ScriptArguments.millis(leaseMillis), group.fingerprint()
     };
-    return new Extending("EXTEND", name, owner, leaseMillis)
+    return new Extension("EXTEND", name, owner, leaseMillis)
         .start(
             server ->
                 server.vote(
@@ -70,7 +70,7 @@ final class RedlockExtensions {
    */
   CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     byte[][] keys = RedlockKeys.of(name);
-    return new Extending("RELEASE", name, owner, millis)
+    return new Extension("RELEASE", name, owner, millis)
         .start(
             server ->
                 LeaseResends.send(
@@ -85,8 +85,8 @@ final class RedlockExtensions {
                             keys,
                             new byte[][] {
                               RedlockGroup.ascii(owner),
-                              ScriptArguments.plain(millis),
-                              server.channels(),
+                              ScriptArguments.unpadded(millis),
+                              server.publishMode(),
                               group.fingerprint()
                             },
                             LeaseReplies::expiry),
@@ -98,22 +98,22 @@ final class RedlockExtensions {
   }
 
   /** One attempt to set the TTL on a majority. The lease is lost only if a majority lacks it. */
-  private final class Extending implements Round.Taker<Copy> {
+  private final class Extension implements Round.Listener<Copy> {
     private final String operation;
     private final String name;
     private final String owner;
     private final long leaseMillis;
-    private final Serial turns = new Serial(RedlockGroup::taskFailed);
+    private final Serial serial = new Serial(RedlockGroup::taskFailed);
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
-    private final List<String> others = new ArrayList<>();
-    private final List<RedlockServer> lacking = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
+    private final List<RedlockServer> serversToRestore = new ArrayList<>();
     private final CompletableFuture<Boolean> allAnswered = new CompletableFuture<>();
     private long token;
     private int answers;
     private int extended;
     private int lost;
 
-    Extending(String operation, String name, String owner, long leaseMillis) {
+    Extension(String operation, String name, String owner, long leaseMillis) {
       this.operation = operation;
       this.name = name;
       this.owner = owner;
@@ -124,7 +124,7 @@ final class RedlockExtensions {
       restoring.put(owner, this);
       Round<Copy> round =
           new Round<>(
-              turns,
+              serial,
               group.environment(),
               group.servers(),
               group.size(),
@@ -133,7 +133,7 @@ final class RedlockExtensions {
               this);
       CompletionStage<Boolean> done = allAnswered;
       done.thenRun(round::end);
-      turns.execute(round::start);
+      serial.execute(round::start);
       return result;
     }
 
@@ -142,7 +142,7 @@ final class RedlockExtensions {
       byte[] key = RedlockKeys.of(name)[0];
       byte[][] args = {
         RedlockGroup.ascii(owner),
-        ScriptArguments.plain(leaseMillis),
+        ScriptArguments.unpadded(leaseMillis),
         RedlockGroup.ascii(Long.toString(token)),
         ScriptArguments.millis(server.nowMillis(key) + group.timeoutNanos() / 1_000_000L),
         holder.getBytes(UTF_8)
@@ -157,11 +157,11 @@ final class RedlockExtensions {
     }
 
     @Override
-    public void answered(
+    public void onResult(
         RedlockServer server, @Nullable Copy reply, @Nullable StoreException error) {
       answers++;
       if (reply == null) {
-        others.add(server + ": " + (error == null ? "" : error.getMessage()));
+        failures.add(server + ": " + (error == null ? "" : error.getMessage()));
       } else if (reply.kept()) {
         extended++;
         token = Math.max(token, reply.token());
@@ -170,14 +170,14 @@ final class RedlockExtensions {
         }
       } else {
         lost++;
-        lacking.add(server);
+        serversToRestore.add(server);
         if (lost >= group.majority()) {
           result.complete(false);
         }
       }
       if (extended >= group.majority() && restoring.containsKey(owner)) {
-        lacking.forEach(this::restore);
-        lacking.clear();
+        serversToRestore.forEach(this::restore);
+        serversToRestore.clear();
       }
       if (answers == group.size()) {
         restoring.remove(owner, this);
@@ -192,7 +192,7 @@ final class RedlockExtensions {
                     + " extended it, "
                     + lost
                     + " do not have it; "
-                    + String.join("; ", others),
+                    + String.join("; ", failures),
                 null,
                 true));
       }

@@ -28,7 +28,7 @@ final class RedlockGroup {
   static final int SERVERS_MIN = 3;
   static final int SERVERS_MAX = 31;
 
-  private static final String SHOWN = "the server";
+  private static final String SUBJECT = "the server";
 
   private final List<RedlockServer> servers = new ArrayList<>();
   private final Environment environment;
@@ -122,30 +122,33 @@ final class RedlockGroup {
    * Reads a server's time, run ID and voting status, and records any misconfiguration as its {@link
    * RedlockServer#fault}.
    */
-  CompletionStage<Status> meet(RedlockServer server) {
+  CompletionStage<Status> checkStatus(RedlockServer server) {
     return server
-        .greet()
+        .syncClock()
         .thenCompose(
             nothing ->
                 server.call(
                     RedlockScript.REDLOCK_STATUS.text(),
                     "STATUS",
-                    SHOWN,
+                    SUBJECT,
                     RedlockKeys.ofServer(),
                     new byte[][] {fingerprint},
                     RedlockReplies::status))
         .thenApply(
             status -> {
-              server.met(status.runId());
-              String unfit = unfit(server, status);
-              boolean foreign = status.standing() == RedlockReplies.Standing.FOREIGN;
-              server.blame(
-                  unfit == null && foreign ? foreign(server) : unfit, unfit == null && foreign);
+              server.setRunId(status.runId());
+              String misconfiguration = misconfiguration(server, status);
+              boolean foreign = status.votingStatus() == RedlockReplies.VotingStatus.FOREIGN;
+              server.setFault(
+                  misconfiguration == null && foreign
+                      ? otherGroupMessage(server)
+                      : misconfiguration,
+                  misconfiguration == null && foreign);
               return status;
             });
   }
 
-  private @Nullable String unfit(RedlockServer server, Status status) {
+  private @Nullable String misconfiguration(RedlockServer server, Status status) {
     if (!status.mode().isEmpty() && !status.mode().equals("standalone")) {
       return server
           + " runs in the mode "
@@ -171,7 +174,7 @@ final class RedlockGroup {
     return null;
   }
 
-  private static String foreign(RedlockServer server) {
+  private static String otherGroupMessage(RedlockServer server) {
     return server
         + " votes in a group with other servers, other names for them, or another"
         + " longest lease: give all clients the same configuration; to change the"
@@ -180,15 +183,15 @@ final class RedlockGroup {
 
   CompletionStage<RedlockReplies.Readmit> readmit(RedlockServer server, byte[]... more) {
     // Add 1% and 2 ms for clock drift.
-    long away = leaseMillisMax + leaseMillisMax / 100 + 2;
+    long waitMillis = leaseMillisMax + leaseMillisMax / 100 + 2;
     byte[][] args = new byte[2 + more.length][];
     args[0] = fingerprint;
-    args[1] = ScriptArguments.millis(away);
+    args[1] = ScriptArguments.millis(waitMillis);
     System.arraycopy(more, 0, args, 2, more.length);
     return server.call(
         RedlockScript.REDLOCK_READMIT.text(),
         "READMIT",
-        SHOWN,
+        SUBJECT,
         RedlockKeys.ofServer(),
         args,
         RedlockReplies::readmit);
@@ -198,7 +201,7 @@ final class RedlockGroup {
     return server.call(
         RedlockScript.REDLOCK_COUNTERS.text(),
         "COUNTERS",
-        SHOWN,
+        SUBJECT,
         RedlockKeys.ofServer(),
         new byte[][] {fingerprint},
         RedlockReplies::counters);
@@ -215,12 +218,12 @@ final class RedlockGroup {
   }
 
   /** Applies a timeout to one request to one server. */
-  <T> CompletionStage<T> within(long nanos, RedlockServer server, CompletionStage<T> stage) {
+  <T> CompletionStage<T> withTimeout(long nanos, RedlockServer server, CompletionStage<T> stage) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    Serial turns = new Serial(RedlockGroup::taskFailed);
+    Serial serial = new Serial(RedlockGroup::taskFailed);
     Round<T> round =
         new Round<>(
-            turns,
+            serial,
             environment,
             List.of(server),
             size(),
@@ -234,8 +237,8 @@ final class RedlockGroup {
               }
             });
     CompletionStage<T> done = result;
-    done.whenComplete((reply, error) -> turns.execute(round::end));
-    turns.execute(round::start);
+    done.whenComplete((reply, error) -> serial.execute(round::end));
+    serial.execute(round::start);
     return result;
   }
 

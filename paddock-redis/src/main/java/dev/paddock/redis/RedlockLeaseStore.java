@@ -14,7 +14,7 @@ import dev.paddock.internal.Serial;
 import dev.paddock.internal.async.Completions;
 import dev.paddock.internal.async.NoHints;
 import dev.paddock.redis.RedlockReplies.Inspection;
-import dev.paddock.redis.RedlockReplies.Standing;
+import dev.paddock.redis.RedlockReplies.VotingStatus;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExpiry;
@@ -75,17 +75,17 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   private static final Duration LEASE_TIME_LIMIT = Duration.ofDays(1);
 
   /** Extra time, so that callers get the store's detailed error instead of the engine's timeout. */
-  private static final Duration PATIENCE_MORE = Duration.ofMillis(50);
+  private static final Duration TIMEOUT_MARGIN = Duration.ofMillis(50);
 
   private final RedlockGroup group;
-  private final RedlockKeeper keeper;
-  private final RedlockLeftovers leftovers;
+  private final RedlockMonitor monitor;
+  private final RedlockCleanup cleanup;
   private final RedlockExtensions extensions;
 
   private RedlockLeaseStore(RedlockGroup group) {
     this.group = group;
-    this.keeper = new RedlockKeeper(group);
-    this.leftovers = new RedlockLeftovers(group);
+    this.monitor = new RedlockMonitor(group);
+    this.cleanup = new RedlockCleanup(group);
     this.extensions = new RedlockExtensions(group);
   }
 
@@ -133,12 +133,12 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       Environment environment,
       StoreOptions options) {
     RedlockGroup group = group(nodes, leaseTimeMax, environment, options);
-    return new RedlockOpening(group, options.connectTimeout())
+    return new RedlockStartup(group, options.connectTimeout())
         .start()
         .thenApply(
             opened -> {
               RedlockLeaseStore store = new RedlockLeaseStore(group);
-              store.keeper.start();
+              store.monitor.start();
               return store;
             });
   }
@@ -162,17 +162,17 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       StoreOptions options) {
     RedlockGroup group = group(nodes, leaseTimeMax, environment, options);
     long nanos = options.connectTimeout().toNanos();
-    CompletableFuture<?>[] meetings = new CompletableFuture<?>[group.size()];
+    CompletableFuture<?>[] checks = new CompletableFuture<?>[group.size()];
     for (RedlockServer server : group.servers()) {
-      meetings[server.index()] =
+      checks[server.index()] =
           group
-              .within(nanos, server, group.meet(server))
+              .withTimeout(nanos, server, group.checkStatus(server))
               .toCompletableFuture()
               // Ignore an unreachable server here. Later operations report it.
               .exceptionally(unreached -> null);
     }
     CompletableFuture<RedlockLeaseStore> opening =
-        CompletableFuture.allOf(meetings).thenApply(met -> new RedlockLeaseStore(group));
+        CompletableFuture.allOf(checks).thenApply(met -> new RedlockLeaseStore(group));
     return await(
         opening,
         options.connectTimeout(),
@@ -203,13 +203,13 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       StoreOptions options) {
     CompletableFuture<Integer> done =
         bootstrapAsync(nodes, leaseTimeMax, occasion, environment, options).toCompletableFuture();
-    Duration patience =
+    Duration timeout =
         options
             .connectTimeout()
             .plus(options.commandTimeout().multipliedBy(5))
             .plus(leaseTimeMax.multipliedBy(2))
             .plusSeconds(5);
-    await(done, patience, nodes, "bootstrapping a group of servers", voting -> {});
+    await(done, timeout, nodes, "bootstrapping a group of servers", voting -> {});
   }
 
   /**
@@ -231,7 +231,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
       StoreOptions options) {
     requireNonNull(occasion, "occasion");
     RedlockGroup group = group(nodes, leaseTimeMax, environment, options);
-    return new RedlockFounding(group, occasion, options.connectTimeout())
+    return new RedlockBootstrapper(group, occasion, options.connectTimeout())
         .start()
         .whenComplete((voting, error) -> group.close());
   }
@@ -262,20 +262,20 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
 
   private static <T> T await(
       CompletableFuture<T> stage,
-      Duration patience,
+      Duration timeout,
       List<RedlockNode> nodes,
       String what,
       Consumer<T> closing) {
     PaddockException why;
     try {
       // Wait a little longer than the stage's own timeout, which has a better message.
-      return stage.get(patience.plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
+      return stage.get(timeout.plusSeconds(1).toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       Throwable cause = Completions.unwrapAll(e);
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {
-      why = new StoreException(what + " took longer than " + patience, e, false);
+      why = new StoreException(what + " took longer than " + timeout, e, false);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       why = new PaddockInterruptedException("interrupted while " + what, e);
@@ -304,7 +304,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   /** Allows two command timeouts: one for the votes, and one to commit or to settle a split. */
   @Override
   public Duration patience(Duration commandTimeout) {
-    return commandTimeout.multipliedBy(2).plus(PATIENCE_MORE);
+    return commandTimeout.multipliedBy(2).plus(TIMEOUT_MARGIN);
   }
 
   @Override
@@ -313,7 +313,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     extensions.label(request.holder());
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closed("ACQUIRE", request.name()))
-        : RedlockAcquire.start(group, keeper, leftovers, request);
+        : RedlockAcquire.start(group, monitor, cleanup, request);
   }
 
   /** Rejects a lease that could outlast the time for which a restarted server does not vote. */
@@ -347,13 +347,13 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     extensions.stopRestoring(owner);
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closed("RELEASE", name))
-        : RedlockRelease.start(group, leftovers, name, owner);
+        : RedlockRelease.start(group, cleanup, name, owner);
   }
 
   /** Succeeds or fails by majority, like {@link #release}. */
   @Override
   public CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
-    ScriptArguments.atLeast(1, millis, "millis");
+    ScriptArguments.requireAtLeast(1, millis, "millis");
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closed("RELEASE", name))
         : extensions.expireAfter(name, owner, millis);
@@ -362,33 +362,35 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   /** Subscribes on all servers. The subscription is ready once a majority has confirmed it. */
   @Override
   public HintSubscription subscribe(String name, Runnable onHint) {
-    return group.isClosed() ? NoHints.INSTANCE : RedlockHints.subscribe(group, name, onHint);
+    return group.isClosed()
+        ? NoHints.INSTANCE
+        : RedlockNotifications.subscribe(group, name, onHint);
   }
 
   @Override
   public CompletionStage<LeaseInspection> inspect(String name) {
     return group.isClosed()
         ? CompletableFuture.failedFuture(RedlockGroup.closed("INSPECT", name))
-        : new Inspecting(name).start();
+        : new Inspector(name).start();
   }
 
   /** Collects a lock's state from every server. */
-  private final class Inspecting implements Round.Taker<Inspection> {
+  private final class Inspector implements Round.Listener<Inspection> {
     private final String name;
-    private final Serial turns = new Serial(RedlockGroup::taskFailed);
+    private final Serial serial = new Serial(RedlockGroup::taskFailed);
     private final CompletableFuture<LeaseInspection> result = new CompletableFuture<>();
     private final LeaseInspection.@Nullable Node[] nodes = new LeaseInspection.Node[group.size()];
     private final long sentNanos = group.environment().nanoTime();
     private int answers;
 
-    Inspecting(String name) {
+    Inspector(String name) {
       this.name = name;
     }
 
     CompletionStage<LeaseInspection> start() {
       Round<Inspection> round =
           new Round<>(
-              turns,
+              serial,
               group.environment(),
               group.servers(),
               group.size(),
@@ -396,13 +398,13 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
               server -> group.inspect(server, name),
               this);
       CompletionStage<LeaseInspection> done = result;
-      done.whenComplete((report, error) -> turns.execute(round::end));
-      turns.execute(round::start);
+      done.whenComplete((report, error) -> serial.execute(round::end));
+      serial.execute(round::start);
       return result;
     }
 
     @Override
-    public void answered(
+    public void onResult(
         RedlockServer server, @Nullable Inspection reply, @Nullable StoreException error) {
       answers++;
       nodes[server.index()] = node(server, reply, error);
@@ -437,7 +439,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
           Duration.ofMillis(lease.nowMillis() + half - environment.wallMillis()),
           server.fault() != null
               ? server.fault()
-              : reply.standing() == Standing.VOTING
+              : reply.votingStatus() == VotingStatus.VOTING
                   ? null
                   : "may not vote: it lost its data, or was never in this group",
           lease.holder());
@@ -467,7 +469,7 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
   @Override
   public void close() {
     if (group.close()) {
-      keeper.close();
+      monitor.close();
     }
   }
 }

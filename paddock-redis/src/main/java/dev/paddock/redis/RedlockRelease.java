@@ -13,14 +13,14 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** Releases a lease on all servers. */
-final class RedlockRelease implements Round.Taker<Boolean> {
+final class RedlockRelease implements Round.Listener<Boolean> {
   /*
    * The result is true once a majority has released the lease, and false once a majority reports
    * that this owner does not hold it. Without either majority, the outcome is unknown. In every
    * case, the release is retried in the background on the servers that did not answer.
    */
   private final RedlockGroup group;
-  private final RedlockLeftovers leftovers;
+  private final RedlockCleanup cleanup;
   private final String name;
   private final String owner;
   private final CompletableFuture<Boolean> result = new CompletableFuture<>();
@@ -31,21 +31,20 @@ final class RedlockRelease implements Round.Taker<Boolean> {
   private int released;
   private int notOwner;
 
-  private RedlockRelease(
-      RedlockGroup group, RedlockLeftovers leftovers, String name, String owner) {
+  private RedlockRelease(RedlockGroup group, RedlockCleanup cleanup, String name, String owner) {
     this.group = group;
-    this.leftovers = leftovers;
+    this.cleanup = cleanup;
     this.name = name;
     this.owner = owner;
   }
 
   static CompletionStage<Boolean> start(
-      RedlockGroup group, RedlockLeftovers leftovers, String name, String owner) {
-    RedlockRelease release = new RedlockRelease(group, leftovers, name, owner);
-    Serial turns = new Serial(RedlockGroup::taskFailed);
+      RedlockGroup group, RedlockCleanup cleanup, String name, String owner) {
+    RedlockRelease release = new RedlockRelease(group, cleanup, name, owner);
+    Serial serial = new Serial(RedlockGroup::taskFailed);
     Round<Boolean> round =
         new Round<>(
-            turns,
+            serial,
             group.environment(),
             group.servers(),
             group.size(),
@@ -53,7 +52,7 @@ final class RedlockRelease implements Round.Taker<Boolean> {
             server -> send(server, name, owner),
             release);
     release.round = round;
-    turns.execute(round::start);
+    serial.execute(round::start);
     return release.result;
   }
 
@@ -70,13 +69,13 @@ final class RedlockRelease implements Round.Taker<Boolean> {
                 "RELEASE",
                 "the lease " + name + " on " + server,
                 new byte[][] {keys[0], keys[1]},
-                new byte[][] {RedlockGroup.ascii(owner), server.channels()},
+                new byte[][] {RedlockGroup.ascii(owner), server.publishMode()},
                 LeaseReplies::release),
         Boolean::booleanValue);
   }
 
   @Override
-  public void answered(
+  public void onResult(
       RedlockServer server, @Nullable Boolean reply, @Nullable StoreException error) {
     answers++;
     if (reply == null) {
@@ -109,7 +108,7 @@ final class RedlockRelease implements Round.Taker<Boolean> {
       if (round != null) {
         round.end();
       }
-      leftovers.release(unanswered, name, owner, group.leaseMillisMax());
+      cleanup.release(unanswered, name, owner, group.leaseMillisMax());
     }
   }
 }

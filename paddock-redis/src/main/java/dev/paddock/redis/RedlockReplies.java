@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.paddock.redis.Replies.Undecodable;
+import dev.paddock.redis.Replies.MalformedReply;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,7 +15,7 @@ final class RedlockReplies {
   private RedlockReplies() {}
 
   /** Whether a server votes, has lost its data (AMNESIA) or belongs to another group (FOREIGN). */
-  enum Standing {
+  enum VotingStatus {
     VOTING,
     AMNESIA,
     FOREIGN
@@ -32,12 +32,12 @@ final class RedlockReplies {
   /** A server's vote. GRANTED has a token, and HELD has the remaining time and the owner. */
   record Vote(VoteStatus status, long token, long leftMillis, String owner) {}
 
-  static Vote vote(List<byte[]> reply) throws Undecodable {
-    LeaseReplies.length(reply, 5);
+  static Vote vote(List<byte[]> reply) throws MalformedReply {
+    LeaseReplies.requireLength(reply, 5);
     VoteStatus status = LeaseReplies.status(reply, VoteStatus.class);
     long token = LeaseReplies.token(reply, 2);
     if ((status == VoteStatus.GRANTED) != (token > 0)) {
-      throw new Undecodable("its token does not fit its status");
+      throw new MalformedReply("its token does not fit its status");
     }
     return new Vote(status, token, LeaseReplies.decimal(reply, 3, 16), text(reply, 4));
   }
@@ -53,38 +53,41 @@ final class RedlockReplies {
   /** The result of a commit. OK and BEHIND carry the token of the lease on that server. */
   record Commit(CommitStatus status, long token) {}
 
-  static Commit commit(List<byte[]> reply) throws Undecodable {
-    LeaseReplies.length(reply, 3);
+  static Commit commit(List<byte[]> reply) throws MalformedReply {
+    LeaseReplies.requireLength(reply, 3);
     return new Commit(LeaseReplies.status(reply, CommitStatus.class), LeaseReplies.token(reply, 2));
   }
 
   /** The state of a lock on one server, and whether that server votes. */
-  record Inspection(LeaseReplies.Inspection lease, Standing standing) {}
+  record Inspection(LeaseReplies.Inspection lease, VotingStatus votingStatus) {}
 
-  static Inspection inspection(List<byte[]> reply) throws Undecodable {
-    LeaseReplies.length(reply, 7);
+  static Inspection inspection(List<byte[]> reply) throws MalformedReply {
+    LeaseReplies.requireLength(reply, 7);
     return new Inspection(
         LeaseReplies.inspection(reply.subList(0, 6)),
-        LeaseReplies.status(reply.subList(6, 7), Standing.class));
+        LeaseReplies.status(reply.subList(6, 7), VotingStatus.class));
   }
 
   /** The facts that decide whether a server's votes count. Unreported ones are empty. */
-  record Status(Standing standing, String runId, String mode, String evictionPolicy) {}
+  record Status(VotingStatus votingStatus, String runId, String mode, String evictionPolicy) {}
 
-  static Status status(List<byte[]> reply) throws Undecodable {
-    LeaseReplies.length(reply, 5);
+  static Status status(List<byte[]> reply) throws MalformedReply {
+    LeaseReplies.requireLength(reply, 5);
     return new Status(
-        LeaseReplies.status(reply, Standing.class), text(reply, 2), text(reply, 3), text(reply, 4));
+        LeaseReplies.status(reply, VotingStatus.class),
+        text(reply, 2),
+        text(reply, 3),
+        text(reply, 4));
   }
 
   record Counter(String bucket, long token) {}
 
   /** The token counters of one server. */
-  record Counters(Standing standing, long nowMillis, String runId, List<Counter> all) {}
+  record Counters(VotingStatus votingStatus, long nowMillis, String runId, List<Counter> all) {}
 
-  static Counters counters(List<byte[]> reply) throws Undecodable {
+  static Counters counters(List<byte[]> reply) throws MalformedReply {
     if (reply.size() < 3 || reply.size() % 2 == 0) {
-      throw new Undecodable("a bucket has no counter");
+      throw new MalformedReply("a bucket has no counter");
     }
     List<Counter> all = new ArrayList<>();
     for (int i = 3; i < reply.size(); i += 2) {
@@ -95,7 +98,7 @@ final class RedlockReplies {
       }
     }
     return new Counters(
-        LeaseReplies.status(reply, Standing.class),
+        LeaseReplies.status(reply, VotingStatus.class),
         LeaseReplies.nowMillis(reply),
         text(reply, 2),
         all);
@@ -127,8 +130,8 @@ final class RedlockReplies {
   /** The progress of a server's readmission. */
   record Readmit(ReadmitStatus status, String runId, long waitMillis) {}
 
-  static Readmit readmit(List<byte[]> reply) throws Undecodable {
-    LeaseReplies.length(reply, 4);
+  static Readmit readmit(List<byte[]> reply) throws MalformedReply {
+    LeaseReplies.requireLength(reply, 4);
     return new Readmit(
         LeaseReplies.status(reply, ReadmitStatus.class),
         text(reply, 2),

@@ -22,11 +22,11 @@ enum RedlockScript {
   @SuppressWarnings("ImmutableEnumChecker")
   private final ScriptText text;
 
-  RedlockScript(boolean usualCaseFirst) {
+  RedlockScript(boolean hasFastPath) {
     List<String> start = List.of("lease_start", "redlock_start");
     List<String> rules = List.of("lease_common", "redlock_common");
     this.text =
-        usualCaseFirst
+        hasFastPath
             ? ScriptText.withRules(start, rules, name())
             : ScriptText.of(Stream.concat(start.stream(), rules.stream()).toList(), name());
   }

@@ -44,7 +44,7 @@ final class RedlockServer {
   }
 
   /** Returns the script argument that selects PUBLISH or SPUBLISH. */
-  byte[] channels() {
+  byte[] publishMode() {
     return new byte[] {(byte) (transport.shardedChannels() ? 'S' : 'P')};
   }
 
@@ -53,7 +53,7 @@ final class RedlockServer {
     return runId;
   }
 
-  void met(String run) {
+  void setRunId(String run) {
     runId = run;
   }
 
@@ -67,13 +67,13 @@ final class RedlockServer {
     return foreign;
   }
 
-  void blame(@Nullable String why, boolean asForeign) {
+  void setFault(@Nullable String why, boolean asForeign) {
     foreign = asForeign;
     fault = why;
   }
 
   /** Reads the server's time unless it is already known. All other requests need it. */
-  CompletionStage<Void> greet() {
+  CompletionStage<Void> syncClock() {
     if (contact.get() != null) {
       return CompletableFuture.completedFuture(null);
     }
@@ -111,13 +111,13 @@ final class RedlockServer {
   <T> CompletionStage<T> vote(
       ScriptText script,
       String operation,
-      Object shown,
+      Object subject,
       byte[][] keys,
       byte[][] args,
       LeaseReplies.Decoder<T> decoder) {
     String why = fault;
     return why == null
-        ? call(script, operation, shown, keys, args, decoder)
+        ? call(script, operation, subject, keys, args, decoder)
         : CompletableFuture.failedFuture(new StoreException(why, null, false));
   }
 
@@ -125,7 +125,7 @@ final class RedlockServer {
   <T> CompletionStage<T> call(
       ScriptText script,
       String operation,
-      Object shown,
+      Object subject,
       byte[][] keys,
       byte[][] args,
       LeaseReplies.Decoder<T> decoder) {
@@ -136,7 +136,7 @@ final class RedlockServer {
         : known.scripts.call(
             script,
             operation,
-            shown,
+            subject,
             keys,
             args,
             (reply, clock) -> LeaseReplies.decode(reply, clock, decoder));

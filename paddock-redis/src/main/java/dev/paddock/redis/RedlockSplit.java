@@ -38,34 +38,34 @@ final class RedlockSplit {
    * The engine retries under a new owner ID. With the same ID, a delayed release from this attempt
    * could delete a vote of the next one.
    */
-  private static final long TURN_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long MIN_RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final RedlockGroup group;
-  private final RedlockLeftovers leftovers;
+  private final RedlockCleanup cleanup;
   private final LeaseRequest request;
   private final long deadlineNanos;
-  private final List<RedlockServer> mine = new ArrayList<>();
-  private final Map<String, List<RedlockServer>> others = new TreeMap<>();
-  private int unknown;
+  private final List<RedlockServer> ownVotes = new ArrayList<>();
+  private final Map<String, List<RedlockServer>> votesByOwner = new TreeMap<>();
+  private int unknownVotes;
 
   RedlockSplit(
       RedlockGroup group,
-      RedlockLeftovers leftovers,
+      RedlockCleanup cleanup,
       LeaseRequest request,
       @Nullable Vote[] votes,
       long deadlineNanos) {
     this.group = group;
-    this.leftovers = leftovers;
+    this.cleanup = cleanup;
     this.request = request;
     this.deadlineNanos = deadlineNanos;
     for (RedlockServer server : group.servers()) {
       Vote vote = votes[server.index()];
       if (vote != null && vote.status() == VoteStatus.GRANTED) {
-        mine.add(server);
+        ownVotes.add(server);
       } else if (vote != null && vote.status() == VoteStatus.HELD) {
-        others.computeIfAbsent(vote.owner(), owner -> new ArrayList<>()).add(server);
+        votesByOwner.computeIfAbsent(vote.owner(), owner -> new ArrayList<>()).add(server);
       } else {
-        unknown++;
+        unknownVotes++;
       }
     }
   }
@@ -78,26 +78,27 @@ final class RedlockSplit {
    */
   CompletionStage<Boolean> settle(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + pauseNanos(roundTripNanos);
-    return count(mine, this::release)
-        .thenCompose(released -> released == mine.size() ? findHolder() : done(false))
+    return count(ownVotes, this::release)
+        .thenCompose(released -> released == ownVotes.size() ? findHolder() : done(false))
         .thenCompose(held -> held ? done(true) : pauseUntil(retryNanos));
   }
 
   /** Returns the retry delay, which gives each earlier contender time for releases and a vote. */
   private long pauseNanos(long roundTripNanos) {
     long ahead =
-        others.keySet().stream()
-            .filter(owner -> mine.isEmpty() || owner.compareTo(request.owner()) < 0)
+        votesByOwner.keySet().stream()
+            .filter(owner -> ownVotes.isEmpty() || owner.compareTo(request.owner()) < 0)
             .count();
-    return (long) ((TURN_NANOS_MIN + 2 * roundTripNanos) * (1 + ahead + group.randomUnit() / 2));
+    return (long)
+        ((MIN_RETRY_DELAY_NANOS + 2 * roundTripNanos) * (1 + ahead + group.randomUnit() / 2));
   }
 
   private CompletionStage<Boolean> release(RedlockServer server) {
-    return inTime(server, RedlockRelease.send(server, request.name(), request.owner()))
+    return withDeadline(server, RedlockRelease.send(server, request.name(), request.owner()))
         .handle(
             (wasMine, error) -> {
               if (error != null) {
-                leftovers.release(
+                cleanup.release(
                     List.of(server), request.name(), request.owner(), request.leaseMillis());
               }
               return error == null;
@@ -106,7 +107,7 @@ final class RedlockSplit {
 
   private CompletionStage<Boolean> findHolder() {
     CompletionStage<Boolean> found = done(false);
-    for (Map.Entry<String, List<RedlockServer>> other : others.entrySet()) {
+    for (Map.Entry<String, List<RedlockServer>> other : votesByOwner.entrySet()) {
       if (mayBeMajority(other.getValue().size())) {
         found =
             found.thenCombine(
@@ -118,11 +119,11 @@ final class RedlockSplit {
   }
 
   private boolean mayBeMajority(int votes) {
-    return votes + unknown >= group.majority();
+    return votes + unknownVotes >= group.majority();
   }
 
   private CompletionStage<Boolean> stillVotesFor(RedlockServer server, String owner) {
-    return inTime(server, group.inspect(server, request.name()))
+    return withDeadline(server, group.inspect(server, request.name()))
         .handle((reply, error) -> error == null && owner.equals(reply.lease().owner()));
   }
 
@@ -133,8 +134,8 @@ final class RedlockSplit {
     return group.schedule(() -> over.complete(false), pause) == null ? done(false) : over;
   }
 
-  private <T> CompletionStage<T> inTime(RedlockServer server, CompletionStage<T> stage) {
-    return group.within(deadlineNanos - group.environment().nanoTime(), server, stage);
+  private <T> CompletionStage<T> withDeadline(RedlockServer server, CompletionStage<T> stage) {
+    return group.withTimeout(deadlineNanos - group.environment().nanoTime(), server, stage);
   }
 
   /** Asks the servers concurrently, and counts those for which the answer is true. */

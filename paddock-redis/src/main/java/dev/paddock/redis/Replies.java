@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * last field of GET_OR_ACQUIRE is the value, which may contain any bytes.
  */
 final class Replies {
-  private static final int STATUS_CHARACTERS = 20;
+  private static final int MAX_STATUS_LENGTH = 20;
   private static final int SECONDS_DIGITS = 12;
   private static final int MICROS_DIGITS = 6;
 
@@ -37,7 +37,7 @@ final class Replies {
       Pattern.compile("[U-](?:([0-9]{16})([0-9]{16}))?(?:T([0-9]{16}))?([DXC]?)");
 
   private final byte[] bytes;
-  private int at;
+  private int position;
   private long nowMillis;
 
   private Replies(byte[] bytes) {
@@ -47,50 +47,51 @@ final class Replies {
   /** Decodes what follows the server's time in one script's reply. */
   @FunctionalInterface
   interface Decoder<T> {
-    T decode(byte[] status, Replies rest) throws Undecodable;
+    T decode(byte[] status, Replies rest) throws MalformedReply;
   }
 
   /** Receives the server time of each reply. */
   @FunctionalInterface
   interface Clock {
-    void heardMillis(long millis);
+    void recordMillis(long millis);
   }
 
   /** Thrown if a script's reply is malformed. */
-  static final class Undecodable extends Exception {
+  static final class MalformedReply extends Exception {
     private static final long serialVersionUID = 1;
 
-    Undecodable(String why) {
+    MalformedReply(String why) {
       super(why);
     }
   }
 
   /** Decodes a reply and reports its server time to the clock. */
   static <T> T decode(@Nullable List<byte[]> reply, Clock clock, Decoder<T> decoder)
-      throws Undecodable {
+      throws MalformedReply {
     if (reply == null || reply.size() != 1 || reply.get(0) == null) {
-      throw new Undecodable("it is not one string");
+      throw new MalformedReply("it is not one string");
     }
     Replies parts = new Replies(reply.get(0));
-    byte[] status = parts.part(STATUS_CHARACTERS, "its status is unknown");
+    byte[] status = parts.nextField(MAX_STATUS_LENGTH, "its status is unknown");
     long seconds = parts.number(1, SECONDS_DIGITS, "its time is invalid");
     long micros = parts.number(1, MICROS_DIGITS, "its time is invalid");
     parts.nowMillis = seconds * 1000 + micros / 1000;
-    clock.heardMillis(parts.nowMillis);
+    clock.recordMillis(parts.nowMillis);
     return decoder.decode(status, parts);
   }
 
-  static AcquireReply acquire(byte[] name, Replies rest, ValueForm form) throws Undecodable {
+  static AcquireReply acquire(byte[] name, Replies rest, ValueForm form) throws MalformedReply {
     AcquireReply.Status status = status(name, AcquireReply.Status.class);
-    byte[] epoch = rest.part(16, "its epoch is invalid");
+    byte[] epoch = rest.nextField(16, "its epoch is invalid");
     if (epoch.length != 16 || !Digits.isHex(epoch, 0)) {
-      throw new Undecodable("its epoch is invalid");
+      throw new MalformedReply("its epoch is invalid");
     }
     long seq = rest.number(10, 10, "its seq is invalid");
     long leftMillis = rest.number(16, 16, "its remaining time is invalid");
-    Matcher marker = MARKER.matcher(new String(rest.part(51, "its marker is invalid"), ISO_8859_1));
+    Matcher marker =
+        MARKER.matcher(new String(rest.nextField(51, "its marker is invalid"), ISO_8859_1));
     if (!marker.matches()) {
-      throw new Undecodable("its marker is invalid");
+      throw new MalformedReply("its marker is invalid");
     }
     return new AcquireReply(
         status,
@@ -115,52 +116,52 @@ final class Replies {
   }
 
   private static @Nullable StoredEntry entry(
-      AcquireReply.Status status, byte[] value, ValueForm form) throws Undecodable {
+      AcquireReply.Status status, byte[] value, ValueForm form) throws MalformedReply {
     if (value.length == 0) {
       if (status == AcquireReply.Status.HIT) {
-        throw new Undecodable("a hit without a value");
+        throw new MalformedReply("a hit without a value");
       }
       return null;
     }
     if (form.decodeAcquired(value) instanceof ReadReply.Found found) {
       return found.entry();
     }
-    throw new Undecodable("its value is invalid");
+    throw new MalformedReply("its value is invalid");
   }
 
-  static FillOutcome fill(byte[] status, Replies rest) throws Undecodable {
-    rest.end();
+  static FillOutcome fill(byte[] status, Replies rest) throws MalformedReply {
+    rest.requireEnd();
     return status(status, FillOutcome.class);
   }
 
-  static PutOutcome put(byte[] status, Replies rest) throws Undecodable {
-    rest.end();
+  static PutOutcome put(byte[] status, Replies rest) throws MalformedReply {
+    rest.requireEnd();
     return status(status, PutOutcome.class);
   }
 
-  static ExtendOutcome extend(byte[] status, Replies rest) throws Undecodable {
-    rest.end();
+  static ExtendOutcome extend(byte[] status, Replies rest) throws MalformedReply {
+    rest.requireEnd();
     return status(status, ExtendOutcome.class);
   }
 
-  static Boolean release(byte[] status, Replies rest) throws Undecodable {
-    rest.end();
+  static Boolean release(byte[] status, Replies rest) throws MalformedReply {
+    rest.requireEnd();
     return status(status, Release.class) == Release.RELEASED;
   }
 
-  static Boolean done(byte[] status, Replies rest) throws Undecodable {
-    rest.end();
+  static Boolean done(byte[] status, Replies rest) throws MalformedReply {
+    rest.requireEnd();
     return status(status, Invalidate.class) == Invalidate.DONE;
   }
 
-  static Long barrier(byte[] status, Replies rest) throws Undecodable {
+  static Long barrier(byte[] status, Replies rest) throws MalformedReply {
     status(status, Raise.class);
     long millis = rest.number(16, 16, "its invalidation timestamp is invalid");
-    rest.end();
+    rest.requireEnd();
     return millis;
   }
 
-  static MarkerStore.Marker marker(byte[] status, Replies rest) throws Undecodable {
+  static MarkerStore.Marker marker(byte[] status, Replies rest) throws MalformedReply {
     status(status, Invalidate.class);
     long epoch = rest.hex();
     long barrier = rest.number(16, 16, "its timestamp is malformed");
@@ -170,10 +171,10 @@ final class Replies {
     return new MarkerStore.Marker(version, barrier, logLength, ttlMillis, rest.nowMillis);
   }
 
-  private long hex() throws Undecodable {
-    byte[] digits = part(16, "its version is malformed");
+  private long hex() throws MalformedReply {
+    byte[] digits = nextField(16, "its version is malformed");
     if (digits.length != 16 || !Digits.isHex(digits, 0)) {
-      throw new Undecodable("its version is malformed");
+      throw new MalformedReply("its version is malformed");
     }
     return Digits.hex(digits, 0);
   }
@@ -191,53 +192,53 @@ final class Replies {
     DONE
   }
 
-  private static <E extends Enum<E>> E status(byte[] status, Class<E> type) throws Undecodable {
+  private static <E extends Enum<E>> E status(byte[] status, Class<E> type) throws MalformedReply {
     String name = new String(status, ISO_8859_1);
     for (E constant : type.getEnumConstants()) {
       if (constant.name().equals(name)) {
         return constant;
       }
     }
-    throw new Undecodable("its status is unknown");
+    throw new MalformedReply("its status is unknown");
   }
 
   /** Reads the next field and skips the space after it. */
-  private byte[] part(int most, String otherwise) throws Undecodable {
-    int from = at;
+  private byte[] nextField(int most, String otherwise) throws MalformedReply {
+    int from = position;
     int end = from;
     while (end < bytes.length && bytes[end] != ' ') {
       end++;
       if (end - from > most) {
-        throw new Undecodable(otherwise);
+        throw new MalformedReply(otherwise);
       }
     }
     // Without a trailing space this passes the end, so a missing field differs from an empty one.
-    at = end + 1;
+    position = end + 1;
     if (from > bytes.length) {
-      throw new Undecodable(otherwise);
+      throw new MalformedReply(otherwise);
     }
     return Arrays.copyOfRange(bytes, from, end);
   }
 
-  private long number(int least, int most, String otherwise) throws Undecodable {
-    byte[] digits = part(most, otherwise);
+  private long number(int least, int most, String otherwise) throws MalformedReply {
+    byte[] digits = nextField(most, otherwise);
     long value = digits.length < least ? -1 : Digits.decimal(digits, 0, digits.length);
     if (value < 0) {
-      throw new Undecodable(otherwise);
+      throw new MalformedReply(otherwise);
     }
     return value;
   }
 
-  byte[] remainder() throws Undecodable {
-    if (at > bytes.length) {
-      throw new Undecodable("it is too short");
+  byte[] remainder() throws MalformedReply {
+    if (position > bytes.length) {
+      throw new MalformedReply("it is too short");
     }
-    return Arrays.copyOfRange(bytes, at, bytes.length);
+    return Arrays.copyOfRange(bytes, position, bytes.length);
   }
 
-  private void end() throws Undecodable {
-    if (at <= bytes.length) {
-      throw new Undecodable("it is too long");
+  private void requireEnd() throws MalformedReply {
+    if (position <= bytes.length) {
+      throw new MalformedReply("it is too long");
     }
   }
 }

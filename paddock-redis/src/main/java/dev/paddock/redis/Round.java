@@ -23,48 +23,49 @@ import org.jspecify.annotations.Nullable;
  */
 final class Round<T> {
   /** Receives the results of a round, in serialized tasks. */
-  interface Taker<T> {
+  interface Listener<T> {
     /** Receives a server's result, which is either a reply or an error. */
-    void answered(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
+    void onResult(RedlockServer server, @Nullable T reply, @Nullable StoreException error);
 
     /** Receives a reply that arrived after the timeout or the end of the round. */
-    default void late(RedlockServer server, T reply) {}
+    default void onLateReply(RedlockServer server, T reply) {}
   }
 
-  private final Serial turns;
+  private final Serial serial;
   private final Environment environment;
   private final Collection<RedlockServer> servers;
   private final long timeoutNanos;
   private final Function<RedlockServer, CompletionStage<T>> send;
-  private final Taker<T> taker;
-  private final boolean[] open;
+  private final Listener<T> listener;
+  private final boolean[] pending;
   private Environment.@Nullable Timer timer;
   private boolean ended;
 
   Round(
-      Serial turns,
+      Serial serial,
       Environment environment,
       Collection<RedlockServer> servers,
       int serversMax,
       long timeoutNanos,
       Function<RedlockServer, CompletionStage<T>> send,
-      Taker<T> taker) {
-    this.turns = turns;
+      Listener<T> listener) {
+    this.serial = serial;
     this.environment = environment;
     this.servers = servers;
     this.timeoutNanos = timeoutNanos;
     this.send = send;
-    this.taker = taker;
-    this.open = new boolean[serversMax];
+    this.listener = listener;
+    this.pending = new boolean[serversMax];
   }
 
   /** Sends the requests. Must run as a serialized task, so that no reply is handled meanwhile. */
   void start() {
     for (RedlockServer server : servers) {
-      open[server.index()] = true;
+      pending[server.index()] = true;
     }
     try {
-      timer = environment.schedule(() -> turns.execute(this::timeIsUp), Math.max(0, timeoutNanos));
+      timer =
+          environment.schedule(() -> serial.execute(this::onTimeout), Math.max(0, timeoutNanos));
     } catch (RejectedExecutionException e) {
       // The environment and the store are closing, which fails the requests anyway.
       timer = null;
@@ -76,29 +77,29 @@ final class Round<T> {
       } catch (RuntimeException e) {
         stage = CompletableFuture.failedFuture(e);
       }
-      stage.whenComplete((reply, error) -> turns.execute(() -> take(server, reply, error)));
+      stage.whenComplete((reply, error) -> serial.execute(() -> onResponse(server, reply, error)));
     }
   }
 
-  private void take(RedlockServer server, @Nullable T reply, @Nullable Throwable error) {
-    if (ended || !open[server.index()]) {
+  private void onResponse(RedlockServer server, @Nullable T reply, @Nullable Throwable error) {
+    if (ended || !pending[server.index()]) {
       if (reply != null) {
-        taker.late(server, reply);
+        listener.onLateReply(server, reply);
       }
       return;
     }
-    open[server.index()] = false;
-    taker.answered(
+    pending[server.index()] = false;
+    listener.onResult(
         server,
         reply,
         error == null ? null : Failures.of("a request", server, Completions.unwrapAll(error)));
   }
 
-  private void timeIsUp() {
+  private void onTimeout() {
     for (RedlockServer server : servers) {
-      if (!ended && open[server.index()]) {
-        open[server.index()] = false;
-        taker.answered(
+      if (!ended && pending[server.index()]) {
+        pending[server.index()] = false;
+        listener.onResult(
             server,
             null,
             new StoreException(
@@ -109,14 +110,10 @@ final class Round<T> {
     }
   }
 
-  boolean isOpen(RedlockServer server) {
-    return !ended && open[server.index()];
-  }
-
   /** Stops waiting for replies. */
   void end() {
     ended = true;
-    Arrays.fill(open, false);
+    Arrays.fill(pending, false);
     if (timer != null) {
       timer.cancel();
     }

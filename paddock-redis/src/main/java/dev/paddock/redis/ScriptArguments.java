@@ -22,7 +22,7 @@ final class ScriptArguments {
   }
 
   /** Encodes like {@link #millis}, but without leading zeros, as Redis commands require. */
-  static byte[] plain(long millis) {
+  static byte[] unpadded(long millis) {
     return Long.toString(Math.max(0, Math.min(millis, 2 * MILLIS_MAX))).getBytes(US_ASCII);
   }
 
@@ -64,13 +64,13 @@ final class ScriptArguments {
     return (kind + Long.toString(Math.min(request.receiptMillis(), MILLIS_MAX))).getBytes(US_ASCII);
   }
 
-  static byte[][] with(byte[][] args, byte[]... optional) {
+  static byte[][] append(byte[][] args, byte[]... optional) {
     byte[][] all = Arrays.copyOf(args, args.length + optional.length);
     System.arraycopy(optional, 0, all, args.length, optional.length);
     return all;
   }
 
-  static void atLeast(long least, long value, String name) {
+  static void requireAtLeast(long least, long value, String name) {
     if (value < least) {
       throw new IllegalArgumentException(name + " must be at least " + least + ", is " + value);
     }

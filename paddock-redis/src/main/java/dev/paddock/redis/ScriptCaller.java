@@ -36,38 +36,38 @@ final class ScriptCaller {
 
   /** Decodes a reply and reports its server time to the clock. */
   @FunctionalInterface
-  interface Reading<T> {
-    T decode(@Nullable List<byte[]> reply, Replies.Clock clock) throws Replies.Undecodable;
+  interface Decoder<T> {
+    T decode(@Nullable List<byte[]> reply, Replies.Clock clock) throws Replies.MalformedReply;
   }
 
-  /** Runs a script. The {@code operation} and {@code shown} key are only for error messages. */
+  /** Runs a script. The {@code operation} and {@code subject} are only for error messages. */
   <T> CompletionStage<T> call(
       ScriptText script,
       String operation,
-      Object shown,
+      Object subject,
       byte[][] keys,
       byte[][] args,
-      Reading<T> reading) {
+      Decoder<T> decoder) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    send(script, operation, shown, keys, args, false, reading, result);
+    send(script, operation, subject, keys, args, false, decoder, result);
     return result;
   }
 
   private <T> void send(
       ScriptText script,
       String operation,
-      Object shown,
+      Object subject,
       byte[][] keys,
       byte[][] args,
-      boolean whole,
-      Reading<T> reading,
+      boolean sendSource,
+      Decoder<T> decoder,
       CompletableFuture<T> result) {
     Object server = clocks.use(keys[0]);
     long sent = environment.nanoTime();
     CompletionStage<List<byte[]>> stage;
     try {
       stage =
-          whole
+          sendSource
               ? transport.eval(script.bytes(), keys, args)
               : transport.evalsha(script.sha1(), keys, args);
     } catch (RuntimeException e) {
@@ -79,21 +79,21 @@ final class ScriptCaller {
             T value;
             try {
               value =
-                  reading.decode(
-                      reply, millis -> clocks.heardMillis(server, keys[0], sent, millis));
-            } catch (Replies.Undecodable e) {
+                  decoder.decode(
+                      reply, millis -> clocks.recordMillis(server, keys[0], sent, millis));
+            } catch (Replies.MalformedReply e) {
               result.completeExceptionally(
-                  Failures.undecodable(operation, shown, String.valueOf(e.getMessage())));
+                  Failures.malformedReply(operation, subject, String.valueOf(e.getMessage())));
               return;
             }
             result.complete(value);
             return;
           }
           Throwable cause = Completions.unwrapAll(error);
-          if (!whole && Failures.isNoScript(cause)) {
-            send(script, operation, shown, keys, args, true, reading, result);
+          if (!sendSource && Failures.isNoScript(cause)) {
+            send(script, operation, subject, keys, args, true, decoder, result);
           } else {
-            result.completeExceptionally(Failures.of(operation, shown, cause));
+            result.completeExceptionally(Failures.of(operation, subject, cause));
           }
         });
   }

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A Lua script that is assembled from its own file and shared ones, with its SHA-1. */
 final class ScriptText {
-  private static final String RULES_HERE = "-- rules.lua\n";
+  private static final String RULES_PLACEHOLDER = "-- rules.lua\n";
 
   private final byte[] text;
   private final String sha1;
 
   private ScriptText(List<String> preludes, @Nullable List<String> rules, String script) {
     text =
-        whole(
+        assemble(
                 resources(preludes),
                 rules == null ? null : resources(rules),
                 resource(script.toLowerCase(Locale.ROOT)))
@@ -46,15 +46,18 @@ final class ScriptText {
    * @param rules the text that replaces the line "-- rules.lua"; null if there is no such line
    * @throws IllegalStateException unless that line occurs once with rules, and never without
    */
-  static String whole(String prelude, @Nullable String rules, String own) {
-    int line = own.indexOf(RULES_HERE);
-    if (rules == null ? line >= 0 : line < 0 || own.indexOf(RULES_HERE, line + 1) >= 0) {
+  static String assemble(String prelude, @Nullable String rules, String own) {
+    int line = own.indexOf(RULES_PLACEHOLDER);
+    if (rules == null ? line >= 0 : line < 0 || own.indexOf(RULES_PLACEHOLDER, line + 1) >= 0) {
       throw new IllegalStateException(
           "a script needs one rules placeholder if it has rules, and otherwise none");
     }
     return rules == null
         ? prelude + own
-        : prelude + own.substring(0, line) + rules + own.substring(line + RULES_HERE.length());
+        : prelude
+            + own.substring(0, line)
+            + rules
+            + own.substring(line + RULES_PLACEHOLDER.length());
   }
 
   /** Returns the script without copying it, which would be too expensive for every call. */

@@ -32,7 +32,7 @@ final class ServerClocks {
    */
   static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
   static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(60);
-  static final long OLD_NANOS = TimeUnit.MINUTES.toNanos(5);
+  static final long MAX_SAMPLE_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
   static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
   static final int SERVERS_MAX = 1024;
   private static final long DRIFT_PER_MILLION = 500;
@@ -78,12 +78,12 @@ final class ServerClocks {
   }
 
   /** Records the server time from a reply. */
-  void heardMillis(Object server, byte[] key, long sentNanos, long millis) {
+  void recordMillis(Object server, byte[] key, long sentNanos, long millis) {
     long now = environment.nanoTime();
-    heard(server, key, Sample.of(sentNanos, now, millis * 1000, 1000));
+    addSample(server, key, Sample.of(sentNanos, now, millis * 1000, 1000));
   }
 
-  private void heard(Object server, byte[] key, Sample sample) {
+  private void addSample(Object server, byte[] key, Sample sample) {
     // After a redirect or a topology change, it is unknown which server sent this time.
     if (closed || !server.equals(transport.nodeOf(key))) {
       return;
@@ -111,13 +111,13 @@ final class ServerClocks {
       return clock;
     }
     if (clocks.size() >= SERVERS_MAX) {
-      forgetOne();
+      evictOne();
     }
     return clocks.computeIfAbsent(
         server, s -> new ServerClock(s, key, environment.nanoTime() - RETRY_NANOS));
   }
 
-  private void forgetOne() {
+  private void evictOne() {
     Object victim = null;
     for (ServerClock clock : clocks.values()) {
       victim = clock.server;
@@ -181,8 +181,8 @@ final class ServerClocks {
   }
 
   private void refresh(ServerClock clock, long now) {
-    long last = clock.askedNanos.get();
-    if (closed || now - last < RETRY_NANOS || !clock.askedNanos.compareAndSet(last, now)) {
+    long last = clock.lastRequestNanos.get();
+    if (closed || now - last < RETRY_NANOS || !clock.lastRequestNanos.compareAndSet(last, now)) {
       return;
     }
     byte[] key = clock.key;
@@ -196,7 +196,7 @@ final class ServerClocks {
     reply.whenComplete(
         (micros, error) -> {
           if (error == null && micros != null && micros >= 0) {
-            heard(clock.server, key, Sample.of(now, environment.nanoTime(), micros, 1));
+            addSample(clock.server, key, Sample.of(now, environment.nanoTime(), micros, 1));
           }
         });
   }
@@ -214,29 +214,29 @@ final class ServerClocks {
     }
   }
 
-  /** At {@code heardNanos}, the server's clock was within [micros, micros + widthMicros]. */
-  record Sample(long micros, long widthMicros, long heardNanos) {
-    static Sample of(long sentNanos, long heardNanos, long serverMicros, long resolutionMicros) {
-      long roundTrip = Math.max(0, heardNanos - sentNanos) / 1000;
-      return new Sample(serverMicros, roundTrip + resolutionMicros, heardNanos);
+  /** At {@code receivedNanos}, the server's clock was within [micros, micros + widthMicros]. */
+  record Sample(long micros, long widthMicros, long receivedNanos) {
+    static Sample of(long sentNanos, long receivedNanos, long serverMicros, long resolutionMicros) {
+      long roundTrip = Math.max(0, receivedNanos - sentNanos) / 1000;
+      return new Sample(serverMicros, roundTrip + resolutionMicros, receivedNanos);
     }
 
     long microsAt(long nanos) {
-      return micros + widthMicros / 2 + (nanos - heardNanos) / 1000;
+      return micros + widthMicros / 2 + (nanos - receivedNanos) / 1000;
     }
 
     long earliestMicrosAt(long nanos) {
-      long elapsed = (nanos - heardNanos) / 1000;
+      long elapsed = (nanos - receivedNanos) / 1000;
       return micros + elapsed - Math.abs(elapsed) * DRIFT_PER_MILLION / 1_000_000;
     }
 
     Sample orBetter(Sample newer) {
-      long elapsed = (newer.heardNanos - heardNanos) / 1000;
+      long elapsed = (newer.receivedNanos - receivedNanos) / 1000;
       long drift = Math.abs(elapsed) * DRIFT_PER_MILLION / 1_000_000;
       long earliest = micros + elapsed - drift;
       long latest = micros + widthMicros + elapsed + drift;
       boolean contradicted = newer.micros > latest || newer.micros + newer.widthMicros < earliest;
-      boolean old = newer.heardNanos - heardNanos >= OLD_NANOS;
+      boolean old = newer.receivedNanos - receivedNanos >= MAX_SAMPLE_AGE_NANOS;
       return contradicted || old || newer.widthMicros <= latest - earliest ? newer : this;
     }
   }
@@ -244,24 +244,24 @@ final class ServerClocks {
   private static final class ServerClock {
     final Object server;
     final AtomicReference<@Nullable Sample> sample = new AtomicReference<>();
-    final AtomicLong askedNanos;
+    final AtomicLong lastRequestNanos;
     volatile byte[] key;
     volatile boolean used;
-    private volatile long heardNanos;
+    private volatile long receivedNanos;
 
-    ServerClock(Object server, byte[] key, long askedNanos) {
+    ServerClock(Object server, byte[] key, long lastRequestNanos) {
       this.server = server;
       this.key = key;
-      this.askedNanos = new AtomicLong(askedNanos);
+      this.lastRequestNanos = new AtomicLong(lastRequestNanos);
     }
 
     void merge(Sample newer) {
       sample.accumulateAndGet(newer, (known, n) -> known == null ? n : known.orBetter(n));
-      heardNanos = newer.heardNanos;
+      receivedNanos = newer.receivedNanos;
     }
 
     long silentFor(long now) {
-      return sample.get() == null ? Long.MAX_VALUE : now - heardNanos;
+      return sample.get() == null ? Long.MAX_VALUE : now - receivedNanos;
     }
   }
 }

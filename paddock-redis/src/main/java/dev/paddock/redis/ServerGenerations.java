@@ -128,7 +128,7 @@ final class ServerGenerations {
         withNodes ? new byte[][] {{'1'}} : new byte[0][],
         (reply, clock) -> {
           if (reply == null || reply.size() != 1) {
-            throw new Replies.Undecodable("expected one string");
+            throw new Replies.MalformedReply("expected one string");
           }
           return new String(reply.get(0), US_ASCII);
         });

@@ -45,10 +45,10 @@ final class StoreOpening {
       boolean may = cause instanceof StoreException known && known.mayHaveHappened();
       throw new StoreException(String.valueOf(cause.getMessage()), cause, may);
     } catch (TimeoutException e) {
-      throw abandoned(opening, transport, closing, noAnswer(options.connectTimeout()));
+      throw abandon(opening, transport, closing, noAnswer(options.connectTimeout()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw abandoned(
+      throw abandon(
           opening,
           transport,
           closing,
@@ -56,7 +56,7 @@ final class StoreOpening {
     }
   }
 
-  private static <S> PaddockException abandoned(
+  private static <S> PaddockException abandon(
       CompletableFuture<S> opening,
       RedisTransport transport,
       Consumer<S> closing,
@@ -99,11 +99,11 @@ final class StoreOpening {
               deadline.cancel();
               try {
                 if (error != null) {
-                  throw Failures.opening(Completions.unwrapAll(error));
+                  throw Failures.openFailure(Completions.unwrapAll(error));
                 }
                 opening.complete(make.apply(clocks));
               } catch (RuntimeException e) {
-                if (opening.completeExceptionally(Failures.opening(e))) {
+                if (opening.completeExceptionally(Failures.openFailure(e))) {
                   transport.close();
                 }
               }

@@ -63,10 +63,10 @@ public final class StoredForm {
     /** Any other key, including that of a cached value. */
     OTHER(false);
 
-    private final boolean lasting;
+    private final boolean persistent;
 
     Role(boolean hasTimeToLive) {
-      this.lasting = !hasTimeToLive;
+      this.persistent = !hasTimeToLive;
     }
 
     /**
@@ -75,7 +75,7 @@ public final class StoredForm {
      * @return false for keys that must never expire, and for {@link #OTHER}, whose TTL is unknown
      */
     public boolean hasTimeToLive() {
-      return !lasting;
+      return !persistent;
     }
   }
 
@@ -153,7 +153,7 @@ public final class StoredForm {
    * @return the length of the queue, which holds at most about a hundred processes
    */
   public static int waiting(byte @Nullable [] line) {
-    return line == null ? 0 : line.length / LeaseLine.PLACE;
+    return line == null ? 0 : line.length / LeaseQueue.ENTRY_LENGTH;
   }
 
   /**
@@ -227,7 +227,7 @@ public final class StoredForm {
   }
 
   /** The number of leading bytes of a stored value that {@link #valueHead} needs. */
-  public static final int VALUE_HEAD = EntryFormat.FIXED;
+  public static final int VALUE_HEAD = EntryFormat.FIXED_HEADER_BYTES;
 
   /**
    * The header fields of a stored value that tools need.

@@ -15,10 +15,10 @@ import org.jspecify.annotations.NullMarked;
  * - EntryFormat is the stored header, and SlotTags places a lease in its value's slot. ValueForm
  *   and AdoptedForm are the two forms of values.
  * - RedisMarkerStore keeps tag markers, and ServerClocks estimates the servers' clocks.
- * - Locks on one primary: LeaseLine is the queue of processes, and LeaseResends handles releases
+ * - Locks on one primary: LeaseQueue is the queue of processes, and LeaseResends handles releases
  *   after a reconnect.
- * - Redlock: RedlockAcquire, RedlockExtensions, RedlockRelease, RedlockKeeper (readmission) and
- *   RedlockFounding (bootstrap).
+ * - Redlock: RedlockAcquire, RedlockExtensions, RedlockRelease, RedlockMonitor (readmission) and
+ *   RedlockBootstrapper (bootstrap).
  *
  * The queue of waiting processes travels with the release's notification. Waking all of them would
  * pick a random winner, and a queue key would need expiry, cleanup and a read on every uncontended

@@ -41,7 +41,7 @@ final class Entries {
     byte[] bytes = EntryFormat.encode(random(random));
     int mutations = random.nextInt(3);
     for (int i = 0; i < mutations && bytes.length > 0; i++) {
-      int at = random.nextInt(Math.min(bytes.length, EntryFormat.FIXED + 3));
+      int at = random.nextInt(Math.min(bytes.length, EntryFormat.FIXED_HEADER_BYTES + 3));
       switch (random.nextInt(7)) {
         case 0 -> bytes[at] = (byte) random.nextInt(256);
         case 1 -> bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length + 1));
@@ -51,7 +51,7 @@ final class Entries {
           }
         }
         case 3 -> {
-          if (bytes.length >= EntryFormat.FIXED) {
+          if (bytes.length >= EntryFormat.FIXED_HEADER_BYTES) {
             Digits.putDecimal(bytes, 88, 10, Integer.MAX_VALUE - 2L + random.nextInt(5));
           }
         }

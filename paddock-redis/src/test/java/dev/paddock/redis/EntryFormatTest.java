@@ -95,7 +95,7 @@ final class EntryFormatTest {
     byte[] bytes =
         EntryFormat.encode(new StoredEntry(true, false, 1, 1, 1, 7, 1, 1, new byte[] {1, 2}));
 
-    assertThat(bytes).hasSize(EntryFormat.FIXED);
+    assertThat(bytes).hasSize(EntryFormat.FIXED_HEADER_BYTES);
     assertThat(Entries.found(EntryFormat.decode(bytes)).negative()).isTrue();
   }
 
@@ -225,7 +225,7 @@ final class EntryFormatTest {
   @Test
   void decode_anyByteOfTheHeaderThatFitsNowhere_isUnreadable() throws IOException {
     byte[] stored = golden("filled");
-    for (int at = 0; at < EntryFormat.FIXED; at++) {
+    for (int at = 0; at < EntryFormat.FIXED_HEADER_BYTES; at++) {
       byte[] damaged = stored.clone();
       damaged[at] = '_';
 

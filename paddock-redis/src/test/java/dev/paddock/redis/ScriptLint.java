@@ -165,7 +165,8 @@ final class ScriptLint extends Visitor {
     }
     // Whole, so that the prelude's names are known, and none is used before it is there; its own
     // faults are found by its own check.
-    Chunk whole = parse(ADDRESS.matcher(ScriptText.whole(common, rules, script)).replaceAll("''"));
+    Chunk whole =
+        parse(ADDRESS.matcher(ScriptText.assemble(common, rules, script)).replaceAll("''"));
     found.addAll(new Globals().in(whole));
     ScriptLint lint = new ScriptLint(false, leases, assigned);
     parse(script).accept(lint);

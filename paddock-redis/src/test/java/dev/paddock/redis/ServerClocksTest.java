@@ -68,9 +68,9 @@ final class ServerClocksTest {
     Sample tight = Sample.of(0, millis(1), 1_000, 1);
     Sample later =
         Sample.of(
-            ServerClocks.OLD_NANOS - millis(4_000),
-            ServerClocks.OLD_NANOS + millis(1),
-            ServerClocks.OLD_NANOS / 1_000,
+            ServerClocks.MAX_SAMPLE_AGE_NANOS - millis(4_000),
+            ServerClocks.MAX_SAMPLE_AGE_NANOS + millis(1),
+            ServerClocks.MAX_SAMPLE_AGE_NANOS / 1_000,
             1);
 
     assertThat(tight.orBetter(later)).isSameAs(later);
@@ -139,7 +139,7 @@ final class ServerClocksTest {
     ServerClocks clocks = open();
     stepMicros = TimeUnit.HOURS.toMicros(1);
 
-    clocks.heardMillis(
+    clocks.recordMillis(
         "only", KEY, environment.nanoTime(), transport.serverMicros.getAsLong() / 1_000);
 
     assertThat(clocks.nowMillis(KEY)).isEqualTo(START / 1_000 + TimeUnit.HOURS.toMillis(1));
@@ -179,7 +179,7 @@ final class ServerClocksTest {
     int before = transport.times;
     for (int second = 0; second < 600; second++) {
       clocks.use(KEY);
-      clocks.heardMillis(
+      clocks.recordMillis(
           "only", KEY, environment.nanoTime(), transport.serverMicros.getAsLong() / 1_000);
       environment.advanceMillis(1_000);
     }
@@ -314,7 +314,7 @@ final class ServerClocksTest {
     transport.nodes = key -> "b";
     transport.timeAnswer = key -> new CompletableFuture<>();
 
-    clocks.heardMillis("a", KEY, environment.nanoTime(), 1);
+    clocks.recordMillis("a", KEY, environment.nanoTime(), 1);
 
     transport.nodes = key -> "a";
     assertThat(clocks.nowMillis(KEY)).isEqualTo(START / 1_000);

@@ -17,15 +17,15 @@ final class ApplicationConnections extends Connections {
 
   private final Pool<Connection> pool;
   private final int commandMillis;
-  private final AtomicInteger reading = new AtomicInteger();
-  private volatile int applicationMillis;
-  private volatile boolean answering = true;
+  private final AtomicInteger activeReads = new AtomicInteger();
+  private volatile int applicationTimeoutMillis;
+  private volatile boolean responsive = true;
 
-  ApplicationConnections(Opening opening, Pool<Connection> pool) {
-    super(opening);
+  ApplicationConnections(StoreContext context, Pool<Connection> pool) {
+    super(context);
     this.pool = pool;
-    this.commandMillis = opening.commandMillis();
-    this.applicationMillis = commandMillis;
+    this.commandMillis = context.commandMillis();
+    this.applicationTimeoutMillis = commandMillis;
   }
 
   @Override
@@ -44,7 +44,7 @@ final class ApplicationConnections extends Connections {
   }
 
   @Override
-  Connection dedicated() {
+  Connection openForPubSub() {
     return pool.getResource();
   }
 
@@ -52,7 +52,7 @@ final class ApplicationConnections extends Connections {
   Connection borrow(Duration wait) throws Exception {
     Connection connection = super.borrow(wait);
     if (connection.getSoTimeout() != commandMillis) {
-      applicationMillis = connection.getSoTimeout();
+      applicationTimeoutMillis = connection.getSoTimeout();
       connection.setSoTimeout(commandMillis);
     }
     return connection;
@@ -61,14 +61,14 @@ final class ApplicationConnections extends Connections {
   @Override
   void giveBack(Connection connection) {
     if (!connection.isBroken()) {
-      connection.setSoTimeout(applicationMillis);
+      connection.setSoTimeout(applicationTimeoutMillis);
     }
     super.giveBack(connection);
   }
 
   @Override
   @Nullable Object read(Connection connection) {
-    reading.incrementAndGet();
+    activeReads.incrementAndGet();
     try {
       connection.setSoTimeout(
           (int) Math.min(Integer.MAX_VALUE, commandMillis * (1L + progress.extraTimeouts())));
@@ -76,14 +76,14 @@ final class ApplicationConnections extends Connections {
       progress.advanced();
       return reply;
     } finally {
-      answering = !connection.isBroken();
-      reading.decrementAndGet();
+      responsive = !connection.isBroken();
+      activeReads.decrementAndGet();
     }
   }
 
   /** Counts a pending read as progress until one times out, as these sockets can't be observed. */
   @Override
   long silentNanos() {
-    return answering && reading.get() > 0 ? 0 : super.silentNanos();
+    return responsive && activeReads.get() > 0 ? 0 : super.silentNanos();
   }
 }

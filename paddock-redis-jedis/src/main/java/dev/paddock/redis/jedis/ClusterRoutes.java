@@ -36,66 +36,67 @@ final class ClusterRoutes implements Routes {
   private static final System.Logger log = System.getLogger(ClusterRoutes.class.getPackageName());
   private static final int SLOTS = 16384;
 
-  private final Opening opening;
+  private final StoreContext context;
   private final Target target;
   private final String description;
   private final boolean sharded;
-  private final TopologyRefresh renewal;
-  private final ClusterHints hints;
+  private final TopologyRefresh topologyRefresh;
+  private final ClusterSubscriptions subscriptions;
 
   /** Subscriptions to unsharded channels, whose messages reach every node. */
-  private final ClusterHints broadcasts;
+  private final ClusterSubscriptions broadcasts;
 
   private final ConcurrentHashMap<HostAndPort, Node> nodes = new ConcurrentHashMap<>();
-  private volatile @Nullable Node[] masters = new Node[SLOTS];
+  private volatile @Nullable Node[] primaries = new Node[SLOTS];
 
   /** The addresses of all primaries and replicas. */
-  private volatile Set<HostAndPort> known = Set.of();
+  private volatile Set<HostAndPort> knownAddresses = Set.of();
 
   private volatile boolean closed;
 
   /** Reads the slot map and the server version. Blocks. */
-  ClusterRoutes(Opening opening, Target target, OpenFailures failures) {
-    this.opening = opening;
+  ClusterRoutes(StoreContext context, Target target, OpenFailures failures) {
+    this.context = context;
     this.target = target;
     this.description = target.description();
-    ServerCheck about = null;
+    ServerCheck check = null;
     JedisException failed = null;
     for (HostAndPort seed : target.hosts()) {
       try (Connection connection =
-          new OnceConnection(seed, opening.patient(target.config(), target.hosts().size()))) {
-        about = JedisStore.check(connection, failures);
-        if (about.version() != null && !about.cluster()) {
+          new NonReconnectingConnection(
+              seed, context.withStartupTimeouts(target.config(), target.hosts().size()))) {
+        check = JedisStore.check(connection, failures);
+        if (check.version() != null && !check.cluster()) {
           throw failures.noCluster();
         }
-        take(seed, connection);
+        readSlots(seed, connection);
         break;
       } catch (JedisException e) {
         failed = e;
-        about = null;
+        check = null;
       }
     }
-    if (about == null) {
+    if (check == null) {
       throw failed == null ? failures.noCluster() : failed;
     }
-    this.sharded = about.isVersion7();
-    this.renewal =
-        TopologyRefresh.blocking(opening.environment(), opening.workers()::run, this::renew);
-    this.hints = new ClusterHints(opening, sharded, this);
-    this.broadcasts = new ClusterHints(opening, false, this);
+    this.sharded = check.isVersion7();
+    this.topologyRefresh =
+        TopologyRefresh.blocking(context.environment(), context.workers()::run, this::refreshSlots);
+    this.subscriptions = new ClusterSubscriptions(context, sharded, this);
+    this.broadcasts = new ClusterSubscriptions(context, false, this);
   }
 
   /** Reads the slot map from the first node that answers. */
-  private void renew() {
+  private void refreshSlots() {
     if (closed) {
       return;
     }
-    Set<HostAndPort> asked = new LinkedHashSet<>(known);
+    Set<HostAndPort> asked = new LinkedHashSet<>(knownAddresses);
     asked.addAll(target.hosts());
     for (HostAndPort each : asked) {
       try (Connection connection = connect(each)) {
-        take(each, connection);
-        hints.topologyChanged();
+        readSlots(each, connection);
+        subscriptions.topologyChanged();
         broadcasts.topologyChanged();
         return;
       } catch (JedisException | StoreException e) {
@@ -107,12 +108,12 @@ final class ClusterRoutes implements Routes {
                     + " can't be read from "
                     + each
                     + ": "
-                    + opening.secrets().summary(e));
+                    + context.secrets().summary(e));
       }
     }
   }
 
-  private void take(HostAndPort asked, Connection connection) {
+  private void readSlots(HostAndPort asked, Connection connection) {
     Object reply = connection.executeCommand(new CommandArguments(Command.CLUSTER).add("SLOTS"));
     if (!(reply instanceof List<?> ranges) || ranges.isEmpty()) {
       throw new JedisException("CLUSTER SLOTS returned no slots");
@@ -128,15 +129,15 @@ final class ClusterRoutes implements Routes {
         }
         members.add(address);
         if (i == 2) {
-          Node master = node(address);
+          Node primary = node(address);
           for (long slot = (Long) range.get(0); slot <= (Long) range.get(1); slot++) {
-            read[(int) slot] = master;
+            read[(int) slot] = primary;
           }
         }
       }
     }
-    masters = read;
-    known = members;
+    primaries = read;
+    knownAddresses = members;
     nodes.forEach(
         (address, node) -> {
           if (!members.contains(address) && nodes.remove(address, node)) {
@@ -160,8 +161,8 @@ final class ClusterRoutes implements Routes {
             address,
             absent ->
                 new Node(
-                    opening,
-                    new OwnConnections(opening, address, target.config(), made -> {}),
+                    context,
+                    new OwnConnections(context, address, target.config(), made -> {}),
                     this));
     if (closed) {
       node.close();
@@ -176,7 +177,7 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public @Nullable Node primary(int slot) {
-    return masters[slot];
+    return primaries[slot];
   }
 
   @Override
@@ -195,13 +196,13 @@ final class ClusterRoutes implements Routes {
   }
 
   private Connection connect(HostAndPort address) {
-    return new OnceConnection(address, opening.timed(target.config()));
+    return new NonReconnectingConnection(address, context.withTimeouts(target.config()));
   }
 
   /** Returns whether a node owns any slot in the current slot map. */
-  boolean isMaster(Node node) {
-    for (Node master : masters) {
-      if (master == node) {
+  boolean isPrimary(Node node) {
+    for (Node primary : primaries) {
+      if (primary == node) {
         return true;
       }
     }
@@ -210,7 +211,7 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public void refresh() {
-    renewal.request();
+    topologyRefresh.request();
   }
 
   @Override
@@ -220,7 +221,7 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public void resubscribe(Node node) {
-    hints.reconnect(node);
+    subscriptions.reconnect(node);
     broadcasts.reconnect(node);
   }
 
@@ -236,7 +237,7 @@ final class ClusterRoutes implements Routes {
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribe(channel, onMessage);
+    return subscriptions.subscribe(channel, onMessage);
   }
 
   @Override
@@ -247,7 +248,7 @@ final class ClusterRoutes implements Routes {
   @Override
   public void close() {
     closed = true;
-    hints.close();
+    subscriptions.close();
     broadcasts.close();
     new ArrayList<>(nodes.values()).forEach(Node::close);
   }

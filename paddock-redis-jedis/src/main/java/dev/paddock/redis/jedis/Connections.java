@@ -21,10 +21,10 @@ abstract class Connections {
 
   final Progress progress;
 
-  Connections(Opening opening) {
+  Connections(StoreContext context) {
     this.progress =
         new Progress(
-            opening.environment(), opening.options().commandTimeout().toNanos(), pending::get);
+            context.environment(), context.options().commandTimeout().toNanos(), pending::get);
   }
 
   abstract HostAndPort address();
@@ -35,7 +35,7 @@ abstract class Connections {
   abstract Pool<Connection> pool();
 
   /** Returns a connection for subscriptions, which the caller closes. Blocks. */
-  abstract Connection dedicated();
+  abstract Connection openForPubSub();
 
   Connection borrow(Duration wait) throws Exception {
     return pool().borrowObject(wait);
@@ -43,7 +43,7 @@ abstract class Connections {
 
   void giveBack(Connection connection) {
     try {
-      if (connection.isBroken() || OnceConnection.isRetired(connection)) {
+      if (connection.isBroken() || NonReconnectingConnection.isRetired(connection)) {
         pool().returnBrokenResource(connection);
       } else {
         pool().returnResource(connection);

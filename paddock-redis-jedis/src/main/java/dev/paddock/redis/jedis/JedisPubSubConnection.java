@@ -25,13 +25,13 @@ import redis.clients.jedis.exceptions.JedisException;
 /** A Jedis pub/sub connection. A dedicated thread reads it, and worker threads write to it. */
 final class JedisPubSubConnection implements PubSubConnection {
   /* The interval of pings, which keep a connection with subscriptions from timing out. The socket timeout closes a connection that is unused or whose server has vanished. */
-  private static final long PING_NANOS = 15_000_000_000L;
-  private static final int SILENCE_MILLIS = 40_000;
+  private static final long PING_INTERVAL_NANOS = 15_000_000_000L;
+  private static final int SOCKET_TIMEOUT_MILLIS = 40_000;
 
   @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
   private record Request(boolean subscribe, byte[] channel) {}
 
-  private final Opening opening;
+  private final StoreContext context;
   private final Connection connection;
   private final boolean sharded;
   private final Events events;
@@ -41,38 +41,39 @@ final class JedisPubSubConnection implements PubSubConnection {
   private final Queue<Request> unanswered = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean flushQueued = new AtomicBoolean();
-  private final ReentrantLock writing = new ReentrantLock();
+  private final ReentrantLock writeLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean subscribed;
 
   private JedisPubSubConnection(
-      Opening opening, Connection connection, boolean sharded, Events events) {
-    this.opening = opening;
+      StoreContext context, Connection connection, boolean sharded, Events events) {
+    this.context = context;
     this.connection = connection;
     this.sharded = sharded;
     this.events = events;
   }
 
   /** Returns a connector that runs the blocking {@code connect} on a new thread. */
-  static Connector connector(Opening opening, boolean sharded, Supplier<Connection> connect) {
+  static Connector connector(StoreContext context, boolean sharded, Supplier<Connection> connect) {
     return events ->
-        opening
+        context
             .workers()
-            .runAlone(
+            .runOnNewThread(
                 "paddock-jedis-hints",
                 () -> {
                   // If the connection is pooled, closing it returns it to its pool.
                   try (Connection connection = connect.get()) {
-                    new JedisPubSubConnection(opening, connection, sharded, events).serve();
+                    new JedisPubSubConnection(context, connection, sharded, events)
+                        .readUntilClosed();
                   } catch (RuntimeException e) {
                     events.failed(e);
                   }
                 });
   }
 
-  private void serve() {
+  private void readUntilClosed() {
     try {
-      connection.setSoTimeout(SILENCE_MILLIS);
+      connection.setSoTimeout(SOCKET_TIMEOUT_MILLIS);
       events.opened(this);
       pingLater();
       while (!closed.get()) {
@@ -81,7 +82,7 @@ final class JedisPubSubConnection implements PubSubConnection {
     } finally {
       // Abort even if close() is about to, so that no subscribed connection returns to a pool.
       closed.set(true);
-      OnceConnection.abort(connection);
+      NonReconnectingConnection.abort(connection);
     }
   }
 
@@ -124,7 +125,7 @@ final class JedisPubSubConnection implements PubSubConnection {
     unsent.add(new Request(subscribe, channel));
     // One task at most, so that a burst of subscriptions cannot occupy all workers.
     if (flushQueued.compareAndSet(false, true)) {
-      opening.workers().run(() -> write(this::sendQueued));
+      context.workers().run(() -> write(this::sendQueued));
     }
   }
 
@@ -143,7 +144,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   }
 
   private void pingLater() {
-    opening.workers().runLater(opening.environment(), this::ping, PING_NANOS);
+    context.workers().runLater(context.environment(), this::ping, PING_INTERVAL_NANOS);
   }
 
   private void ping() {
@@ -156,7 +157,7 @@ final class JedisPubSubConnection implements PubSubConnection {
   }
 
   private void write(Runnable commands) {
-    writing.lock();
+    writeLock.lock();
     try {
       if (!closed.get()) {
         commands.run();
@@ -165,14 +166,14 @@ final class JedisPubSubConnection implements PubSubConnection {
     } catch (JedisException e) {
       events.failed(e);
     } finally {
-      writing.unlock();
+      writeLock.unlock();
     }
   }
 
   @Override
   public CompletionStage<?> close() {
     if (closed.compareAndSet(false, true)) {
-      OnceConnection.abort(connection);
+      NonReconnectingConnection.abort(connection);
     }
     return CompletableFuture.completedFuture(null);
   }

@@ -45,12 +45,12 @@ final class JedisSentinel implements SentinelWatch.Sentinel {
   private List<byte[]> exchange(CommandArguments command) {
     Connection open = connection;
     if (open == null) {
-      open = new OnceConnection(address, config);
+      open = new NonReconnectingConnection(address, config);
       connection = open;
     }
     boolean keep = false;
     try {
-      List<byte[]> reply = Replies.flattened(open.executeCommand(command));
+      List<byte[]> reply = Replies.flatten(open.executeCommand(command));
       keep = !closed;
       return reply;
     } catch (JedisDataException e) {
@@ -66,7 +66,7 @@ final class JedisSentinel implements SentinelWatch.Sentinel {
     Connection open = connection;
     connection = null;
     if (open != null) {
-      OnceConnection.abort(open);
+      NonReconnectingConnection.abort(open);
     }
   }
 

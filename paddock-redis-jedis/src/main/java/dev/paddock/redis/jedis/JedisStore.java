@@ -115,8 +115,7 @@ public final class JedisStore implements StoreFactory {
         open(
             environment,
             options,
-            (transport, surroundings, rest) ->
-                RedisLeaseStore.open(transport, surroundings, rest, 0));
+            (transport, env, rest) -> RedisLeaseStore.open(transport, env, rest, 0));
   }
 
   @Override
@@ -147,7 +146,7 @@ public final class JedisStore implements StoreFactory {
             JedisDataException.class::isInstance);
     AuthXManager tokens = target == null ? null : target.config().getAuthXManager();
     Workers workers = new Workers(threadsMax);
-    Opening opening = new Opening(environment, workers, options, secrets, connectionsMax);
+    StoreContext context = new StoreContext(environment, workers, options, secrets, connectionsMax);
     CompletableFuture<Routes> connecting = new CompletableFuture<>();
     // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
     workers.run(
@@ -156,7 +155,7 @@ public final class JedisStore implements StoreFactory {
             if (tokens != null) {
               tokens.start();
             }
-            Routes routes = routes(opening, failures);
+            Routes routes = routes(context, failures);
             if (!connecting.complete(routes)) {
               routes.close();
             }
@@ -166,7 +165,7 @@ public final class JedisStore implements StoreFactory {
         });
     try {
       Routes routes = connecting.get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
-      return new JedisTransport(opening, routes, tokens);
+      return new JedisTransport(context, routes, tokens);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       abandon(connecting, workers, e);
@@ -199,7 +198,7 @@ public final class JedisStore implements StoreFactory {
   }
 
   /** Connects to the server, the Sentinels or the cluster. Blocks. */
-  private Routes routes(Opening opening, OpenFailures failures) {
+  private Routes routes(StoreContext context, OpenFailures failures) {
     if (client != null) {
       try (Connection probe = client.getResource()) {
         if (check(probe, failures).cluster()) {
@@ -207,21 +206,23 @@ public final class JedisStore implements StoreFactory {
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
       }
-      return new OneServer(opening, new ApplicationConnections(opening, client));
+      return new StandaloneRoutes(context, new ApplicationConnections(context, client));
     }
     Target to = requireNonNull(target);
     if (to.primary() != null) {
-      return new SentinelRoutes(opening, to, failures);
+      return new SentinelRoutes(context, to, failures);
     }
     if (!to.cluster()) {
       HostAndPort host = to.hosts().get(0);
-      try (Connection probe = new OnceConnection(host, opening.patient(to.config(), 1))) {
+      try (Connection probe =
+          new NonReconnectingConnection(host, context.withStartupTimeouts(to.config(), 1))) {
         if (!check(probe, failures).cluster()) {
-          return new OneServer(opening, new OwnConnections(opening, host, to.config(), made -> {}));
+          return new StandaloneRoutes(
+              context, new OwnConnections(context, host, to.config(), made -> {}));
         }
       }
     }
-    return new ClusterRoutes(opening, to, failures);
+    return new ClusterRoutes(context, to, failures);
   }
 
   static ServerCheck check(Connection connection, OpenFailures failures) {
@@ -230,7 +231,7 @@ public final class JedisStore implements StoreFactory {
           connection.sendCommand(
               Protocol.Command.valueOf(words[0]), Arrays.copyOfRange(words, 1, words.length));
           try {
-            return Replies.flattened(connection.getOne());
+            return Replies.flatten(connection.getOne());
           } catch (JedisDataException e) {
             // Without a password, Jedis's handshake does not notice that one is required.
             String text = String.valueOf(e.getMessage());

@@ -40,12 +40,12 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /** Takes over the workers and routes, which are closed with the transport. */
-  JedisTransport(Opening opening, Routes routes, @Nullable AuthXManager tokens) {
-    this.workers = opening.workers();
+  JedisTransport(StoreContext context, Routes routes, @Nullable AuthXManager tokens) {
+    this.workers = context.workers();
     this.routes = routes;
     this.tokens = tokens;
     this.router =
-        new Router<>(opening.environment(), routes, opening.options().commandTimeout().toNanos());
+        new Router<>(context.environment(), routes, context.options().commandTimeout().toNanos());
     if (tokens != null) {
       tokens.addPostAuthenticationHook(onRenewal);
     }
@@ -66,7 +66,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   @Override
   public CompletionStage<byte @Nullable []> getHere(byte[] key) {
     Node node = closing.get() || Thread.currentThread().isInterrupted() ? null : primary(key);
-    Connection connection = node == null ? null : node.idle();
+    Connection connection = node == null ? null : node.tryBorrowIdle();
     if (node == null || connection == null) {
       return get(key);
     }
@@ -76,9 +76,9 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       if (!(reply instanceof JedisDataException error)) {
         return CompletableFuture.completedFuture(Replies.value(reply));
       }
-      node.refused(connection, error);
+      node.onErrorReply(connection, error);
     } catch (RuntimeException | Error e) {
-      StoreException failure = node.lost(connection, e);
+      StoreException failure = node.onConnectionLost(connection, e);
       if (Node.isTimeout(e) || e instanceof Error) {
         return CompletableFuture.failedFuture(failure);
       }
@@ -130,7 +130,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
           System.arraycopy(keys, declared, all, 2 + declared + args.length, keys.length - declared);
           return all;
         };
-    return router.send(keys[0], command(keys[0], type, words, Replies::flattened));
+    return router.send(keys[0], command(keys[0], type, words, Replies::flatten));
   }
 
   @Override
@@ -138,7 +138,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
     return router.sendKeyless(
         key,
         command(key, Command.GET, mode -> new byte[][] {key}, Replies::value),
-        command(key, Command.SCAN, mode -> args, Replies::flattened));
+        command(key, Command.SCAN, mode -> args, Replies::flatten));
   }
 
   @Override
@@ -183,7 +183,7 @@ final class JedisTransport implements RedisTransport, KeyScanner {
   }
 
   /** Returns the number of commands that await a reply. */
-  int open() {
+  int pendingCount() {
     return routes.nodes().stream().mapToInt(Node::pending).sum() + router.backingOff();
   }
 
@@ -197,12 +197,12 @@ final class JedisTransport implements RedisTransport, KeyScanner {
       workers.close();
       routes.close();
     }
-    if (Workers.isOne(Thread.currentThread())) {
+    if (Workers.isWorker(Thread.currentThread())) {
       // A worker must not wait for its own termination.
       return;
     }
     try {
-      workers.awaitEnd(CLOSE_MILLIS);
+      workers.awaitTermination(CLOSE_MILLIS);
     } catch (InterruptedException e) {
       // The shutdown continues in the background.
       Thread.currentThread().interrupt();

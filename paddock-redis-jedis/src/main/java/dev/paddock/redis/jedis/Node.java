@@ -61,18 +61,18 @@ final class Node {
   private volatile long nextProbe;
   private volatile String lastFailure = "";
   private volatile Object identity = new Object();
-  private volatile boolean suspectSubscriptions;
+  private volatile boolean mustResubscribe;
 
-  Node(Opening opening, Connections connections, Routes routes) {
-    this.environment = opening.environment();
-    this.secrets = opening.secrets();
-    this.workers = opening.workers();
+  Node(StoreContext context, Connections connections, Routes routes) {
+    this.environment = context.environment();
+    this.secrets = context.secrets();
+    this.workers = context.workers();
     this.connections = connections;
     this.routes = routes;
     this.policy = new ConnectionPolicy(environment);
-    this.timeout = opening.options().commandTimeout();
+    this.timeout = context.options().commandTimeout();
     for (int i = 0; i < PIPELINES; i++) {
-      pipelines.add(new Pipeline(opening, this, connections.pending));
+      pipelines.add(new Pipeline(context, this, connections.pending));
     }
   }
 
@@ -102,7 +102,7 @@ final class Node {
   }
 
   /** Takes an idle connection. If there is none, returns null and adds one in the background. */
-  @Nullable Connection idle() {
+  @Nullable Connection tryBorrowIdle() {
     if (failingSince.get() != UP) {
       return null;
     }
@@ -139,22 +139,23 @@ final class Node {
    */
   Connection borrow() {
     long since = failingSince.get();
-    boolean probe = since != UP && !isWorthWaitingFor() && connections.pool().getNumIdle() == 0;
+    boolean probe = since != UP && !shouldKeepWaiting() && connections.pool().getNumIdle() == 0;
     if (probe && (environment.nanoTime() - nextProbe < 0 || !probing.compareAndSet(false, true))) {
-      throw unsent("the connection is down; still reconnecting. Last error: " + lastFailure, null);
+      throw notSentException(
+          "the connection is down; still reconnecting. Last error: " + lastFailure, null);
     }
     try {
       Connection connection = connections.borrow(timeout);
       if (since != UP && failingSince.compareAndSet(since, UP)) {
         identity = new Object();
       }
-      if (suspectSubscriptions) {
-        suspectSubscriptions = false;
+      if (mustResubscribe) {
+        mustResubscribe = false;
         routes.resubscribe(this);
       }
       return connection;
     } catch (NoSuchElementException e) {
-      throw unsent("all connections are in use: raise connectionsMax", null);
+      throw notSentException("all connections are in use: raise connectionsMax", null);
     } catch (Exception e) {
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
@@ -168,7 +169,7 @@ final class Node {
       boolean lasting = Causes.first(Causes.of(e), CertificateException.class) != null;
       failingSince.compareAndSet(UP, lasting ? now - timeout.toNanos() : now);
       routes.refresh();
-      throw unsent(why, secrets.causeOrNull(e));
+      throw notSentException(why, secrets.causeOrNull(e));
     } finally {
       if (probe) {
         probing.set(false);
@@ -177,18 +178,18 @@ final class Node {
   }
 
   /** Whether commands that got no connection should stay queued. */
-  boolean isWorthWaitingFor() {
+  boolean shouldKeepWaiting() {
     long since = failingSince.get();
     return (since == UP ? connections.silentNanos() : environment.nanoTime() - since)
         < timeout.toNanos();
   }
 
   /** Replaces the connections if an error reply calls for it, once all replies have been read. */
-  void refused(Connection connection, JedisDataException error) {
+  void onErrorReply(Connection connection, JedisDataException error) {
     if (ConnectionPolicy.callsForReconnect(String.valueOf(error.getMessage()))
         && policy.tryReconnect()) {
       connection.setBroken();
-      suspectSubscriptions = true;
+      mustResubscribe = true;
       identity = new Object();
       connections.retireAll();
     }
@@ -197,12 +198,12 @@ final class Node {
   /**
    * Handles a broken or timed-out connection. The others are probably dead too, and are retired.
    */
-  StoreException lost(Connection connection, Throwable cause) {
+  StoreException onConnectionLost(Connection connection, Throwable cause) {
     connection.setBroken();
-    if (!OnceConnection.isRetired(connection)) {
+    if (!NonReconnectingConnection.isRetired(connection)) {
       // A silent server keeps its identity because the circuit breaker counts timeouts by it.
       if (isTimeout(cause)) {
-        suspectSubscriptions = true;
+        mustResubscribe = true;
       } else {
         identity = new Object();
       }
@@ -213,16 +214,16 @@ final class Node {
         "no answer from Redis at "
             + name()
             + ", the command may have been executed: "
-            + secrets.summary(root(cause)),
+            + secrets.summary(rootCause(cause)),
         secrets.causeOrNull(cause),
         true);
   }
 
   static boolean isTimeout(Throwable thrown) {
-    return root(thrown) instanceof SocketTimeoutException;
+    return rootCause(thrown) instanceof SocketTimeoutException;
   }
 
-  private static Throwable root(Throwable thrown) {
+  private static Throwable rootCause(Throwable thrown) {
     Throwable root = thrown;
     for (int i = 0; i < 10 && root.getCause() != null; i++) {
       root = root.getCause();
@@ -230,7 +231,7 @@ final class Node {
     return root;
   }
 
-  StoreException unsent(String why, @Nullable Throwable cause) {
+  StoreException notSentException(String why, @Nullable Throwable cause) {
     return new StoreException("not sent to Redis at " + name() + ": " + why, cause, false);
   }
 

@@ -27,19 +27,22 @@ final class OwnConnections extends Connections {
   private final JedisClientConfig config;
   private final Consumer<Connection> check;
   private final Pool<Connection> pool;
-  private final Set<OnceConnection> open = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger renewals = new AtomicInteger();
+  private final Set<NonReconnectingConnection> openConnections = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger credentialRenewals = new AtomicInteger();
 
   /** Connects lazily. The check throws if a new connection leads to an unsuitable server. */
   OwnConnections(
-      Opening opening, HostAndPort address, JedisClientConfig config, Consumer<Connection> check) {
-    super(opening);
+      StoreContext context,
+      HostAndPort address,
+      JedisClientConfig config,
+      Consumer<Connection> check) {
+    super(context);
     this.address = address;
-    this.config = opening.timed(config);
+    this.config = context.withTimeouts(config);
     this.check = check;
     ConnectionPoolConfig limits = new ConnectionPoolConfig();
-    limits.setMaxTotal(opening.connectionsMax());
-    limits.setMaxIdle(opening.connectionsMax());
+    limits.setMaxTotal(context.connectionsMax());
+    limits.setMaxIdle(context.connectionsMax());
     limits.setJmxEnabled(false);
     this.pool = new Pool<>(limits, new Factory());
   }
@@ -60,21 +63,21 @@ final class OwnConnections extends Connections {
   }
 
   @Override
-  Connection dedicated() {
-    return new OnceConnection(address, config);
+  Connection openForPubSub() {
+    return new NonReconnectingConnection(address, config);
   }
 
   @Override
   void retireAll() {
-    open.forEach(OnceConnection::retire);
+    openConnections.forEach(NonReconnectingConnection::retire);
     super.retireAll();
   }
 
   /** Authenticates idle connections now, and the others before their next use. Blocks. */
   @Override
   void reauthenticate(RedisCredentials credentials) {
-    renewals.incrementAndGet();
-    open.forEach(connection -> connection.setCredentials(credentials));
+    credentialRenewals.incrementAndGet();
+    openConnections.forEach(connection -> connection.setCredentials(credentials));
     try {
       pool.evict();
     } catch (Exception e) {
@@ -85,16 +88,17 @@ final class OwnConnections extends Connections {
   @Override
   void close() {
     pool.close();
-    open.forEach(OnceConnection::abort);
+    openConnections.forEach(NonReconnectingConnection::abort);
   }
 
   private final class Factory extends BasePooledObjectFactory<Connection> {
     @Override
     public Connection create() {
-      int renewalsBefore = renewals.get();
-      OnceConnection connection = new OnceConnection(address, config, progress);
-      open.add(connection);
-      if (renewals.get() != renewalsBefore) {
+      int renewalsBefore = credentialRenewals.get();
+      NonReconnectingConnection connection =
+          new NonReconnectingConnection(address, config, progress);
+      openConnections.add(connection);
+      if (credentialRenewals.get() != renewalsBefore) {
         connection.setCredentials(config.getAuthXManager().get());
       }
       try {
@@ -130,8 +134,8 @@ final class OwnConnections extends Connections {
 
     @Override
     public void destroyObject(PooledObject<Connection> pooled) {
-      open.remove(pooled.getObject());
-      OnceConnection.abort(pooled.getObject());
+      openConnections.remove(pooled.getObject());
+      NonReconnectingConnection.abort(pooled.getObject());
     }
   }
 }

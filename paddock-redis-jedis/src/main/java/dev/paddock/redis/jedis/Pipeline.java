@@ -48,10 +48,10 @@ final class Pipeline {
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile boolean closed;
 
-  Pipeline(Opening opening, Node node, AtomicInteger pending) {
-    this.environment = opening.environment();
-    this.workers = opening.workers();
-    this.timeoutNanos = opening.options().commandTimeout().toNanos();
+  Pipeline(StoreContext context, Node node, AtomicInteger pending) {
+    this.environment = context.environment();
+    this.workers = context.workers();
+    this.timeoutNanos = context.options().commandTimeout().toNanos();
     this.node = node;
     this.pending = pending;
   }
@@ -64,7 +64,7 @@ final class Pipeline {
     Request<T> request = new Request<>(command, args, asking, decoder);
     if (pending.incrementAndGet() > ConnectionPolicy.MAX_PENDING) {
       request.fail(
-          node.unsent(
+          node.notSentException(
               ConnectionPolicy.MAX_PENDING + " commands are already waiting for a reply", null));
     } else {
       if (command == Protocol.Command.MGET) {
@@ -92,7 +92,7 @@ final class Pipeline {
     } catch (StoreException noConnection) {
       long delay = RECONNECT_NANOS + Math.floorMod(environment.randomLong(), RECONNECT_NANOS);
       reconnecting =
-          !closed && node.isWorthWaitingFor() && workers.runLater(environment, this::run, delay);
+          !closed && node.shouldKeepWaiting() && workers.runLater(environment, this::run, delay);
       if (!reconnecting) {
         failOlderThan(0, noConnection);
       }
@@ -119,11 +119,12 @@ final class Pipeline {
       }
       for (Object reply : replies) {
         if (reply instanceof JedisDataException error) {
-          node.refused(connection, error);
+          node.onErrorReply(connection, error);
         }
       }
     } catch (RuntimeException | Error e) {
-      unanswered(batch.subList(replies.size(), batch.size()), node.lost(connection, e), e);
+      retryOrFail(
+          batch.subList(replies.size(), batch.size()), node.onConnectionLost(connection, e), e);
     } finally {
       // Return the connection before waking the callers, so that they find it idle.
       node.connections().giveBack(connection);
@@ -151,7 +152,7 @@ final class Pipeline {
         bytes <= BUFFERED_BYTES
             ? () -> {}
             : environment.schedule(
-                () -> OnceConnection.abort(connection),
+                () -> NonReconnectingConnection.abort(connection),
                 ConnectionPolicy.silenceLimitNanos(timeoutNanos));
     try {
       for (Request<?> request : batch) {
@@ -166,7 +167,7 @@ final class Pipeline {
     }
   }
 
-  private void unanswered(List<Request<?>> requests, StoreException failure, Throwable cause) {
+  private void retryOrFail(List<Request<?>> requests, StoreException failure, Throwable cause) {
     boolean silent = Node.isTimeout(cause);
     for (int i = requests.size() - 1; i >= 0; i--) {
       Request<?> request = requests.get(i);
@@ -178,7 +179,7 @@ final class Pipeline {
       }
     }
     if (silent) {
-      failOlderThan(timeoutNanos, node.unsent("the server has stopped answering", null));
+      failOlderThan(timeoutNanos, node.notSentException("the server has stopped answering", null));
     }
   }
 
@@ -196,7 +197,7 @@ final class Pipeline {
 
   void close() {
     closed = true;
-    StoreException failure = node.unsent("the connection was closed", null);
+    StoreException failure = node.notSentException("the connection was closed", null);
     for (Request<?> request = queue.poll(); request != null; request = queue.poll()) {
       request.fail(failure);
     }

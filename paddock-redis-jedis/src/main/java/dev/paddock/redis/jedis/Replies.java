@@ -29,7 +29,7 @@ final class Replies {
   }
 
   /** Flattens arrays and maps. Numbers become their digits, and nil becomes empty. */
-  static List<byte[]> flattened(@Nullable Object reply) {
+  static List<byte[]> flatten(@Nullable Object reply) {
     List<byte[]> all = new ArrayList<>();
     flatten(reply, all);
     return all;
@@ -50,7 +50,7 @@ final class Replies {
 
   /** Reads the reply to TIME, whose parts may be strings or integers. */
   static long micros(@Nullable Object reply) {
-    List<byte[]> parts = flattened(reply);
+    List<byte[]> parts = flatten(reply);
     return Long.parseLong(new String(parts.get(0), US_ASCII)) * 1_000_000
         + Long.parseLong(new String(parts.get(1), US_ASCII));
   }

@@ -42,14 +42,14 @@ final class SentinelRoutes implements Routes {
   private static final long SENTINEL_LAG_NANOS = 2_000_000_000L;
 
   /** The Sentinels and the primary share the connect timeout. */
-  private static final int STEPS = 2;
+  private static final int CONNECT_STEPS = 2;
 
   private static final long NEVER = Long.MIN_VALUE;
 
   private final AtomicLong replicaSince = new AtomicLong(NEVER);
-  private final Opening opening;
+  private final StoreContext context;
   private final Target target;
-  private final Subscriptions hints;
+  private final Subscriptions subscriptions;
   private final SentinelWatch watch;
 
   /** One thread per Sentinel and one for failovers, so that neither waits behind commands. */
@@ -60,34 +60,36 @@ final class SentinelRoutes implements Routes {
   private boolean closed; // guarded by lock
 
   /** Looks up the primary and checks it. Blocks. */
-  SentinelRoutes(Opening opening, Target target, OpenFailures failures) {
-    this.opening = opening;
+  SentinelRoutes(StoreContext context, Target target, OpenFailures failures) {
+    this.context = context;
     this.target = target;
     this.watchers = new Workers(target.hosts().size() + 1);
-    JedisClientConfig config = opening.patient(target.sentinels(), STEPS);
+    JedisClientConfig config = context.withStartupTimeouts(target.sentinels(), CONNECT_STEPS);
     this.watch =
         new SentinelWatch(
-            opening.environment(),
+            context.environment(),
             requireNonNull(target.primary()),
             target.hosts().stream().map(host -> new JedisSentinel(watchers, host, config)).toList(),
             failures,
-            opening.secrets());
+            context.secrets());
     try {
-      this.primary = node(first(failures));
+      this.primary = node(findPrimary(failures));
     } catch (RuntimeException | Error e) {
       watch.close();
       watchers.close();
       throw e;
     }
-    this.hints =
-        opening.hints(
+    this.subscriptions =
+        context.newSubscriptions(
             false,
             target.description(),
-            () -> new OnceConnection(primary.address(), opening.timed(target.config())));
+            () ->
+                new NonReconnectingConnection(
+                    primary.address(), context.withTimeouts(target.config())));
     watch.follow(host -> watchers.supply(() -> moveTo(address(host))));
   }
 
-  private HostAndPort first(OpenFailures failures) {
+  private HostAndPort findPrimary(OpenFailures failures) {
     HostAndPort address;
     try {
       address = address(watch.start().get());
@@ -97,7 +99,9 @@ final class SentinelRoutes implements Routes {
       Thread.currentThread().interrupt();
       throw new PaddockInterruptedException("interrupted while opening the store", e);
     }
-    try (Connection probe = new OnceConnection(address, opening.patient(target.config(), STEPS))) {
+    try (Connection probe =
+        new NonReconnectingConnection(
+            address, context.withStartupTimeouts(target.config(), CONNECT_STEPS))) {
       requirePrimary(probe);
       JedisStore.check(probe, failures);
     }
@@ -110,7 +114,7 @@ final class SentinelRoutes implements Routes {
 
   private Node node(HostAndPort address) {
     return new Node(
-        opening, new OwnConnections(opening, address, target.config(), this::checkRole), this);
+        context, new OwnConnections(context, address, target.config(), this::checkRole), this);
   }
 
   /** Rejects a new connection to a replica while the Sentinels may still name another server. */
@@ -119,7 +123,7 @@ final class SentinelRoutes implements Routes {
       requirePrimary(connection);
       replicaSince.set(NEVER);
     } catch (StoreException replica) {
-      long now = opening.environment().nanoTime();
+      long now = context.environment().nanoTime();
       long since = replicaSince.compareAndExchange(NEVER, now);
       if (since == NEVER || now - since < SENTINEL_LAG_NANOS) {
         throw replica;
@@ -144,7 +148,8 @@ final class SentinelRoutes implements Routes {
   }
 
   private Node moveTo(HostAndPort address) {
-    try (Connection probe = new OnceConnection(address, opening.timed(target.config()))) {
+    try (Connection probe =
+        new NonReconnectingConnection(address, context.withTimeouts(target.config()))) {
       requirePrimary(probe);
     }
     replicaSince.set(NEVER);
@@ -160,7 +165,7 @@ final class SentinelRoutes implements Routes {
       lock.unlock();
     }
     former.close();
-    hints.reconnect();
+    subscriptions.reconnect();
     return next;
   }
 
@@ -180,12 +185,12 @@ final class SentinelRoutes implements Routes {
 
   @Override
   public void resubscribe(Node server) {
-    hints.reconnect();
+    subscriptions.reconnect();
   }
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribe(channel, onMessage::accept);
+    return subscriptions.subscribe(channel, onMessage::accept);
   }
 
   @Override
@@ -200,7 +205,7 @@ final class SentinelRoutes implements Routes {
     }
     watch.close();
     watchers.close();
-    hints.close();
+    subscriptions.close();
     last.close();
   }
 }

@@ -21,7 +21,7 @@ final class Workers {
   private static final long IDLE_SECONDS = 10;
 
   private final ThreadPoolExecutor threads;
-  private final Set<Thread> alone = ConcurrentHashMap.newKeySet();
+  private final Set<Thread> dedicatedThreads = ConcurrentHashMap.newKeySet();
 
   /** Marks the pool's threads, which must not wait for the pool to terminate. */
   private static final class Worker extends Thread {
@@ -44,7 +44,7 @@ final class Workers {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  static boolean isOne(Thread thread) {
+  static boolean isWorker(Thread thread) {
     return thread instanceof Worker;
   }
 
@@ -78,18 +78,18 @@ final class Workers {
   }
 
   /** Runs a long task on a new thread, which closing waits for but does not interrupt. */
-  void runAlone(String name, Runnable task) {
+  void runOnNewThread(String name, Runnable task) {
     Thread thread =
         new Worker(
             () -> {
               try {
                 task.run();
               } finally {
-                alone.remove(Thread.currentThread());
+                dedicatedThreads.remove(Thread.currentThread());
               }
             },
             name);
-    alone.add(thread);
+    dedicatedThreads.add(thread);
     thread.start();
   }
 
@@ -104,9 +104,9 @@ final class Workers {
   }
 
   /** Waits up to the given time for the pool to end, and as long for each dedicated thread. */
-  void awaitEnd(long millis) throws InterruptedException {
+  void awaitTermination(long millis) throws InterruptedException {
     threads.awaitTermination(millis, TimeUnit.MILLISECONDS);
-    for (Thread thread : alone) {
+    for (Thread thread : dedicatedThreads) {
       thread.join(millis);
     }
   }

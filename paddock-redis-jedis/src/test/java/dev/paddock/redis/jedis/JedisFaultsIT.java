@@ -36,7 +36,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
 
   @Override
   protected int pending() {
-    return transport.open();
+    return transport.pendingCount();
   }
 
   private void beImpatient() {
@@ -56,7 +56,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
     reply.thenAccept(value -> threads.add(Thread.currentThread()));
     assertThat(threads).containsExactly(here);
     assertThat(text(get(reply))).isEqualTo("v");
-    assertThat(transport.open()).isZero();
+    assertThat(transport.pendingCount()).isZero();
   }
 
   @Test
@@ -90,7 +90,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
       proxy.reset();
       assertThat(get(transport.getHere(K))).isNull();
     }
-    assertThat(transport.open()).isZero();
+    assertThat(transport.pendingCount()).isZero();
   }
 
   @Test
@@ -140,7 +140,7 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
     }
     until(() -> get(transport.get(K).handle((value, thrown) -> thrown == null)));
     assertThat(counter()).isEqualTo("0");
-    until(() -> transport.open() == 0);
+    until(() -> transport.pendingCount() == 0);
   }
 
   @Test
@@ -161,8 +161,8 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
 
   @Test
   void connectionThatWasClosed_doesNotConnectAgain() throws Exception {
-    OnceConnection connection =
-        new OnceConnection(
+    NonReconnectingConnection connection =
+        new NonReconnectingConnection(
             new HostAndPort("127.0.0.1", server.port()),
             DefaultJedisClientConfig.builder().database(3).build());
     assertThat(connection.ping()).isTrue();

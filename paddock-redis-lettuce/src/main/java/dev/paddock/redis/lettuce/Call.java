@@ -51,19 +51,19 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   /** Receives the progress and completion of commands. */
   interface Owner {
     /** Called exactly once for each command, when it ends. */
-    void settled();
+    void onEnded();
 
     /** Called when an error reply means that the connection should be replaced. */
-    default void unusable() {}
+    default void onUnusable() {}
 
     /** Called when any part of a reply arrives. */
-    default void progressed() {}
+    default void onProgress() {}
 
     /** Called when a complete reply has arrived. */
     default void received(@Nullable Object reply) {}
 
     /** Creates the exception for a command that got no reply. */
-    StoreException unanswered(Throwable cause, boolean mayHaveHappened);
+    StoreException noReplyException(Throwable cause, boolean mayHaveHappened);
   }
 
   private final Owner owner;
@@ -100,17 +100,17 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   @Override
   public CommandOutput<byte[], byte[], T> getOutput() {
     if (encoded) {
-      owner.progressed();
+      owner.onProgress();
     }
     return super.getOutput();
   }
 
   /** Marks the command to be preceded by ASKING. Must be called before it is sent. */
-  void askFirst() {
+  void prependAsking() {
     asking = true;
   }
 
-  boolean asksFirst() {
+  boolean needsAsking() {
     return asking;
   }
 
@@ -128,7 +128,7 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
       return;
     }
     if (ConnectionPolicy.callsForReconnect(error)) {
-      owner.unusable();
+      owner.onUnusable();
     }
     completeExceptionally(new RedisReplyException(error));
   }
@@ -136,17 +136,17 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
   @Override
   public boolean complete(T value) {
     owner.received(value);
-    settle();
+    notifyEndedOnce();
     return super.complete(value);
   }
 
   @Override
   public boolean completeExceptionally(Throwable cause) {
-    settle();
+    notifyEndedOnce();
     return super.completeExceptionally(
         cause instanceof RedisReplyException || cause instanceof StoreException
             ? cause
-            : owner.unanswered(cause, encoded));
+            : owner.noReplyException(cause, encoded));
   }
 
   /** Fails the command. Lettuce calls this when the connection is closed. */
@@ -157,13 +157,13 @@ final class Call<T> extends AsyncCommand<byte[], byte[], T> {
 
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
-    settle();
+    notifyEndedOnce();
     return super.cancel(mayInterruptIfRunning);
   }
 
-  private void settle() {
+  private void notifyEndedOnce() {
     if (OPEN.compareAndSet(this, true, false)) {
-      owner.settled();
+      owner.onEnded();
     }
   }
 }

@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 final class ChannelTracker {
   private static final AttributeKey<CompletableFuture<Void>> STARTED =
       AttributeKey.valueOf(ChannelTracker.class, "started");
-  private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long STEP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Environment environment;
   private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
@@ -47,7 +47,7 @@ final class ChannelTracker {
     CompletableFuture<Void> started = new CompletableFuture<>();
     starting.put(bootstrap, started);
     // A connection may fail before it has a channel.
-    bounded(started).thenRun(() -> starting.remove(bootstrap));
+    withTimeout(started).thenRun(() -> starting.remove(bootstrap));
     if (closing) {
       started.complete(null);
       throw new IllegalStateException("the store is closed");
@@ -81,7 +81,7 @@ final class ChannelTracker {
    */
   CompletionStage<Void> closeAll(EventExecutorGroup reconnectWorkers) {
     closing = true;
-    return bounded(
+    return withTimeout(
         CompletableFuture.allOf(starting.values().toArray(new CompletableFuture<?>[0]))
             .thenCompose(done -> drain(List.of(reconnectWorkers)))
             .thenCompose(done -> drain(eventLoops))
@@ -91,9 +91,9 @@ final class ChannelTracker {
             .thenCompose(done -> drain(eventLoops)));
   }
 
-  private CompletionStage<Void> bounded(CompletableFuture<Void> step) {
+  private CompletionStage<Void> withTimeout(CompletableFuture<Void> step) {
     try {
-      Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_NANOS);
+      Environment.Timer timer = environment.schedule(() -> step.complete(null), STEP_TIMEOUT_NANOS);
       return step.whenComplete((nothing, failure) -> timer.cancel());
     } catch (RejectedExecutionException e) {
       // The timer is closed, so this step has no timeout.

@@ -37,7 +37,7 @@ final class ClusterNode {
    * Lettuce reconnects by itself. But if the node leaves the cluster and returns, Lettuce replaces
    * the connection object. So while commands fail, this class periodically fetches it again.
    */
-  private static final long ASK_AGAIN_NANOS = 500_000_000;
+  private static final long REFETCH_INTERVAL_NANOS = 500_000_000;
 
   private final Environment environment;
   private final String name;
@@ -45,31 +45,31 @@ final class ClusterNode {
   private final int port;
   private final Consumer<StatefulRedisConnection<byte[], byte[]>> reauthenticate;
   private final AtomicIntegerArray pendingBySlot = new AtomicIntegerArray(SlotHash.SLOT_COUNT);
-  private volatile @Nullable Changes changes;
+  private volatile @Nullable StateListener stateListener;
   private final Secrets secrets;
   private final Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect;
-  private final Runnable topologyIsOld;
+  private final Runnable refreshTopology;
   private final Link link;
-  private final ShortLock starting = new ShortLock();
+  private final ShortLock startLock = new ShortLock();
   private volatile boolean started;
   private final AtomicBoolean connecting = new AtomicBoolean();
-  private final AtomicLong askedAt = new AtomicLong();
+  private final AtomicLong fetchedAt = new AtomicLong();
   private volatile @Nullable StatefulRedisConnection<byte[], byte[]> connection;
 
   /**
    * Creates a node without connecting.
    *
    * @param connect returns Lettuce's connection to the node; may block or throw
-   * @param topologyIsOld runs at any sign that the node's role has changed
+   * @param refreshTopology runs at any sign that the node's role has changed
    */
   ClusterNode(
       Environment environment,
       String host,
       int port,
       Secrets secrets,
-      long bridgeNanos,
+      long graceNanos,
       Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect,
-      Runnable topologyIsOld,
+      Runnable refreshTopology,
       Consumer<StatefulRedisConnection<byte[], byte[]>> reauthenticate) {
     this.environment = environment;
     this.name = RedisUriText.address(host, port);
@@ -78,16 +78,16 @@ final class ClusterNode {
     this.reauthenticate = reauthenticate;
     this.secrets = secrets;
     this.connect = connect;
-    this.topologyIsOld = topologyIsOld;
+    this.refreshTopology = refreshTopology;
     this.link =
         new Link(
             environment,
             name,
             secrets,
-            bridgeNanos,
+            graceNanos,
             ConnectionPolicy.MAX_PENDING,
-            this::wire,
-            topologyIsOld);
+            this::dispatch,
+            refreshTopology);
   }
 
   String name() {
@@ -109,15 +109,15 @@ final class ClusterNode {
   /** Sends a command; the first one connects. */
   <T> CompletionStage<T> send(int slot, Call<T> call) {
     if (!started) {
-      starting.lock();
+      startLock.lock();
       try {
         if (!started) {
-          link.lost();
-          ask();
+          link.onDisconnected();
+          fetchConnection();
           started = true;
         }
       } finally {
-        starting.unlock();
+        startLock.unlock();
       }
     }
     pendingBySlot.incrementAndGet(slot);
@@ -125,105 +125,105 @@ final class ClusterNode {
     reply.whenComplete(
         (value, error) -> {
           pendingBySlot.decrementAndGet(slot);
-          StatefulRedisConnection<byte[], byte[]> over = connection;
+          StatefulRedisConnection<byte[], byte[]> current = connection;
           if (error instanceof StoreException) {
-            reconsider();
+            refetchIfDue();
           } else if (error != null
-              && over != null
+              && current != null
               && ConnectionPolicy.isUnauthenticated(String.valueOf(error.getMessage()))) {
-            reauthenticate.accept(over);
+            reauthenticate.accept(current);
           }
         });
     return reply;
   }
 
-  boolean owesReply(int slot) {
+  boolean hasPendingCommands(int slot) {
     return pendingBySlot.get(slot) > 0;
   }
 
   /** Checks, after a failed command, whether Lettuce has replaced the connection. */
-  private void reconsider() {
-    long last = askedAt.get();
-    if (!link.isClosed() && environment.nanoTime() - last >= ASK_AGAIN_NANOS) {
-      ask();
+  private void refetchIfDue() {
+    long last = fetchedAt.get();
+    if (!link.isClosed() && environment.nanoTime() - last >= REFETCH_INTERVAL_NANOS) {
+      fetchConnection();
     }
   }
 
-  private void ask() {
+  private void fetchConnection() {
     if (!connecting.compareAndSet(false, true)) {
       return;
     }
-    askedAt.set(environment.nanoTime());
-    Connecting.start(environment, connect, this::connected);
+    fetchedAt.set(environment.nanoTime());
+    Connections.start(environment, connect, this::onConnectResult);
   }
 
-  private void connected(
+  private void onConnectResult(
       @Nullable StatefulRedisConnection<byte[], byte[]> made, @Nullable Throwable failed) {
     if (made == null) {
       connecting.set(false);
-      link.unreachable(
+      link.markUnreachable(
           failed == null ? "no connection" : OpenFailures.connectFailure(failed, secrets));
       return;
     }
     boolean another = !made.equals(connection);
     if (another) {
       connection = made;
-      Changes listener = new Changes(made);
-      changes = listener;
+      StateListener listener = new StateListener(made);
+      stateListener = listener;
       made.addListener(listener);
     }
     connecting.set(false);
     // If the connection is down right now, the listener reports when it is back.
     if (another && made.isOpen()) {
-      link.up();
+      link.onConnected();
     }
   }
 
-  private void wire(Call<?> call) {
-    StatefulRedisConnection<byte[], byte[]> over = connection;
-    if (over == null) {
+  private void dispatch(Call<?> call) {
+    StatefulRedisConnection<byte[], byte[]> current = connection;
+    if (current == null) {
       throw new IllegalStateException("a link is up without a connection");
     }
-    if (call.asksFirst()) {
+    if (call.needsAsking()) {
       // Dispatch both together, because ASKING applies only to the very next command.
-      over.dispatch(
+      current.dispatch(
           List.of(
               new AsyncCommand<>(
                   new Command<>(CommandType.ASKING, new StatusOutput<>(ByteArrayCodec.INSTANCE))),
               call));
     } else {
-      over.dispatch(call);
+      current.dispatch(call);
     }
   }
 
   /** Fails the queued commands. Lettuce closes the connection. */
   void close() {
     link.close();
-    Changes listener = changes;
+    StateListener listener = stateListener;
     if (listener != null) {
-      listener.of.removeListener(listener);
+      listener.observed.removeListener(listener);
     }
   }
 
-  private final class Changes implements RedisConnectionStateListener {
-    private final StatefulRedisConnection<byte[], byte[]> of;
+  private final class StateListener implements RedisConnectionStateListener {
+    private final StatefulRedisConnection<byte[], byte[]> observed;
 
-    Changes(StatefulRedisConnection<byte[], byte[]> of) {
-      this.of = of;
+    StateListener(StatefulRedisConnection<byte[], byte[]> observed) {
+      this.observed = observed;
     }
 
     @Override
     public void onRedisConnected(RedisChannelHandler<?, ?> source, SocketAddress socketAddress) {
-      if (of.equals(connection)) {
-        link.up();
+      if (observed.equals(connection)) {
+        link.onConnected();
       }
     }
 
     @Override
     public void onRedisDisconnected(RedisChannelHandler<?, ?> source) {
-      if (of.equals(connection)) {
-        link.lost();
-        topologyIsOld.run();
+      if (observed.equals(connection)) {
+        link.onDisconnected();
+        refreshTopology.run();
       }
     }
   }

@@ -81,14 +81,13 @@ final class ClusterStoreFactory implements StoreFactory {
         open(
             environment,
             options,
-            (transport, surroundings, rest) ->
-                RedisLeaseStore.open(transport, surroundings, rest, replicas));
+            (transport, env, rest) -> RedisLeaseStore.open(transport, env, rest, replicas));
   }
 
-  <S> S open(Environment environment, StoreOptions options, StoreOpener<S> putting) {
+  <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
     long start = environment.nanoTime();
     ClusterTransport transport = transport(environment, options);
-    return putting.openOrClose(
+    return opener.openOrClose(
         transport, server(), environment, StoreOpener.remaining(environment, start, options));
   }
 
@@ -110,7 +109,7 @@ final class ClusterStoreFactory implements StoreFactory {
             secrets,
             options,
             LettuceErrors.INSTANCE);
-    OwnedClient owned = applicationClient == null ? owned(environment, options) : null;
+    OwnedClient owned = applicationClient == null ? createClient(environment, options) : null;
     RedisClusterClient client =
         requireNonNull(owned == null ? applicationClient : owned.clusterClient());
     ClusterTransport transport;
@@ -122,7 +121,7 @@ final class ClusterStoreFactory implements StoreFactory {
               server(),
               database,
               secrets,
-              Connecting.withRetry(() -> connect(client, environment, deadline)),
+              Connections.withRetry(() -> connect(client, environment, deadline)),
               environment,
               options);
     } catch (Exception e) {
@@ -138,7 +137,7 @@ final class ClusterStoreFactory implements StoreFactory {
                   requireNonNull(
                       LettuceStoreFactory.await(transport.command(words), environment, deadline)),
               failures);
-      transport.hints().sharded(server.isVersion7());
+      transport.subscriptions().sharded(server.isVersion7());
       return transport;
     } catch (Exception e) {
       transport.close();
@@ -146,7 +145,7 @@ final class ClusterStoreFactory implements StoreFactory {
     }
   }
 
-  private OwnedClient owned(Environment environment, StoreOptions options) {
+  private OwnedClient createClient(Environment environment, StoreOptions options) {
     Duration node = options.commandTimeout().multipliedBy(NODE_TIMEOUTS);
     node = node.compareTo(NODE_TIMEOUT_MIN) < 0 ? NODE_TIMEOUT_MIN : node;
     Duration timeout =
@@ -163,6 +162,6 @@ final class ClusterStoreFactory implements StoreFactory {
         client
             .refreshPartitionsAsync()
             .thenCompose(nothing -> client.connectAsync(ByteArrayCodec.INSTANCE));
-    return LettuceStoreFactory.connected(connecting, environment, deadline);
+    return LettuceStoreFactory.awaitConnection(connecting, environment, deadline);
   }
 }

@@ -50,7 +50,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   private final Environment environment;
   private final StatefulRedisClusterConnection<byte[], byte[]> connection;
-  private final @Nullable OwnedClient owned;
+  private final @Nullable OwnedClient ownedClient;
   private final String address;
   private final Secrets secrets;
   private final long commandNanos;
@@ -62,18 +62,18 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   private final int database;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final ClusterHints hints;
+  private final ClusterSubscriptions subscriptions;
 
   /**
    * Takes over a connection.
    *
    * @param client the client that made it
-   * @param owned the same client, if it is to be shut down with the transport
+   * @param ownedClient the same client, if it is to be shut down with the transport
    * @param address names the cluster in messages
    */
   ClusterTransport(
       RedisClusterClient client,
-      @Nullable OwnedClient owned,
+      @Nullable OwnedClient ownedClient,
       String address,
       int database,
       Secrets secrets,
@@ -82,13 +82,14 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
       StoreOptions options) {
     this.environment = environment;
     this.connection = connection;
-    this.owned = owned;
+    this.ownedClient = ownedClient;
     this.address = address;
     this.secrets = secrets;
     this.commandNanos = options.commandTimeout().toNanos();
-    this.topology = new Topology(environment, client, secrets, this::refreshed);
-    this.hints =
-        new ClusterHints(environment, secrets, commandNanos, client, connection, topology, this);
+    this.topology = new Topology(environment, client, secrets, this::onTopologyRefreshed);
+    this.subscriptions =
+        new ClusterSubscriptions(
+            environment, secrets, commandNanos, client, connection, topology, this);
     this.router = new Router<>(environment, this, commandNanos);
     this.anyShard = new AnyShard(AnyShard.KEYS, environment::schedule);
     this.policy = new ConnectionPolicy(environment);
@@ -97,13 +98,15 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public CompletionStage<byte @Nullable []> get(byte[] key) {
-    return send(key, (owner, alone) -> LettuceTransport.getCall(owner, key));
+    return send(key, (owner, firstKeyOnly) -> LettuceTransport.getCall(owner, key));
   }
 
   @Override
   public List<CompletionStage<byte @Nullable []>> getAll(List<byte[]> keys) {
     return router.getAll(
-        keys, this, names -> routed((owner, alone) -> LettuceTransport.mgetCall(owner, names)));
+        keys,
+        this,
+        names -> toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.mgetCall(owner, names)));
   }
 
   @Override
@@ -123,9 +126,9 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
       byte[][] args) {
     return send(
         keys[0],
-        (owner, alone) -> {
+        (owner, firstKeyOnly) -> {
           CommandArgs<byte[], byte[]> words = command.get();
-          if (alone && keys.length == 2) {
+          if (firstKeyOnly && keys.length == 2) {
             words.add(1).addKey(keys[0]).addValues(args).addValue(keys[1]);
           } else {
             words.add(keys.length).addKeys(keys).addValues(args);
@@ -138,15 +141,16 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   public CompletionStage<List<byte[]>> scan(byte[] key, byte[][] args) {
     return router.sendKeyless(
         key,
-        routed((owner, alone) -> LettuceTransport.getCall(owner, key)),
-        routed((owner, alone) -> LettuceTransport.scanCall(owner, args)));
+        toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.getCall(owner, key)),
+        toRouterCommand((owner, firstKeyOnly) -> LettuceTransport.scanCall(owner, args)));
   }
 
   @Override
   public CompletionStage<Long> timeMicros(byte[] key) {
     return send(
         key,
-        (owner, alone) -> new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
+        (owner, firstKeyOnly) ->
+            new Call<>(owner, CommandType.TIME, new MicrosOutput(), Call.args()));
   }
 
   /** Sends a command to any primary that answers, with a probe key in that primary's slots. */
@@ -157,25 +161,27 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
               Arrays.stream(words)
                   .map(word -> AnyShard.KEYS.contains(word) ? new String(key, US_ASCII) : word)
                   .toArray(String[]::new);
-          return send(key, (owner, alone) -> Call.of(owner, own));
+          return send(key, (owner, firstKeyOnly) -> Call.of(owner, own));
         });
   }
 
   /** Creates a new {@link Call} for each attempt to send a command. */
   private interface Command<T> {
-    /** Creates the call. If {@code alone}, a script declares only the first of its two keys. */
-    Call<T> call(Call.Owner owner, boolean alone);
+    /**
+     * Creates the call. If {@code firstKeyOnly}, a script declares only the first of its two keys.
+     */
+    Call<T> call(Call.Owner owner, boolean firstKeyOnly);
   }
 
   private <T> CompletionStage<T> send(byte[] key, Command<T> command) {
-    return router.send(key, routed(command));
+    return router.send(key, toRouterCommand(command));
   }
 
-  private <T> Router.Command<ClusterNode, T> routed(Command<T> command) {
+  private <T> Router.Command<ClusterNode, T> toRouterCommand(Command<T> command) {
     return (node, slot, mode) -> {
       Call<T> call = command.call(node.link(), mode == Router.Mode.ASKING_ONE_KEY);
       if (mode != Router.Mode.PLAIN) {
-        call.askFirst();
+        call.prependAsking();
       }
       return node.send(slot, call);
     };
@@ -209,7 +215,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public boolean isVersion7() {
-    return hints.sharded();
+    return subscriptions.sharded();
   }
 
   /** Checks every node with commands for the slot, since a redirect or failover spreads them. */
@@ -218,7 +224,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
     int slot = slotOf(key);
     ClusterNode primary = primary(slot);
     return nodes.values().stream()
-        .filter(node -> node.owesReply(slot))
+        .filter(node -> node.hasPendingCommands(slot))
         .mapToLong(node -> node.link().silentNanos())
         .max()
         .orElse(primary == null ? Long.MAX_VALUE : primary.link().silentNanos());
@@ -237,8 +243,8 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   private void reauthenticate(StatefulRedisConnection<byte[], byte[]> expired) {
     if (policy.tryReconnect()) {
-      if (owned != null) {
-        owned.reconnect();
+      if (ownedClient != null) {
+        ownedClient.reconnect();
       } else {
         var unused = expired.async().quit();
       }
@@ -258,25 +264,25 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
 
   @Override
   public boolean shardedChannels() {
-    return hints.sharded();
+    return subscriptions.sharded();
   }
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribe(channel, onMessage);
+    return subscriptions.subscribe(channel, onMessage);
   }
 
   @Override
   public HintSubscription subscribeToAll(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribeToAll(channel, onMessage);
+    return subscriptions.subscribeToAll(channel, onMessage);
   }
 
-  ClusterHints hints() {
-    return hints;
+  ClusterSubscriptions subscriptions() {
+    return subscriptions;
   }
 
   /** Returns the number of commands that are waiting for a retry. */
-  int pausing() {
+  int backingOff() {
     return router.backingOff();
   }
 
@@ -311,7 +317,7 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
   }
 
   /** Forgets the nodes that have left, and moves subscriptions to where their slots are now. */
-  private void refreshed() {
+  private void onTopologyRefreshed() {
     Set<String> members = topology.names();
     nodes.forEach(
         (name, node) -> {
@@ -324,13 +330,13 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
         (name, node) -> {
           if (!masters.contains(name)) {
             // Fail its queued commands, so that the router sends them to the new primary.
-            node.link().unreachable("the node is no longer a primary");
-          } else if (node.link().isBridging()) {
+            node.link().markUnreachable("the node is no longer a primary");
+          } else if (node.link().isReconnecting()) {
             // Queued commands trigger no refresh themselves, and a failover may follow soon.
             topology.refresh();
           }
         });
-    hints.topologyChanged();
+    subscriptions.topologyChanged();
   }
 
   @Override
@@ -341,10 +347,10 @@ final class ClusterTransport implements RedisTransport, KeyScanner, Router.Serve
       nodes.values().forEach(ClusterNode::close);
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
-                  Connecting.close(connection),
-                  hints.close().toCompletableFuture(),
+                  Connections.close(connection),
+                  subscriptions.close().toCompletableFuture(),
                   read.toCompletableFuture())
-              .handle((nothing, failed) -> owned)
+              .handle((nothing, failed) -> ownedClient)
               .thenCompose(
                   client ->
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());

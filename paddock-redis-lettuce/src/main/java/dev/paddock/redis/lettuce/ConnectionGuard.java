@@ -27,25 +27,27 @@ import java.util.function.Consumer;
  */
 final class ConnectionGuard extends ChannelDuplexHandler {
   private final Environment environment;
-  private final long limitNanos;
+  private final long silenceLimitNanos;
   private final Consumer<SocketAddress> onSilent;
 
-  private boolean expecting;
-  private long sinceNanos;
+  private boolean awaitingReply;
+  private long awaitingSinceNanos;
 
-  ConnectionGuard(Environment environment, long limitNanos, Consumer<SocketAddress> onSilent) {
+  ConnectionGuard(
+      Environment environment, long silenceLimitNanos, Consumer<SocketAddress> onSilent) {
     this.onSilent = onSilent;
     this.environment = environment;
-    this.limitNanos = limitNanos;
+    this.silenceLimitNanos = silenceLimitNanos;
   }
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise)
       throws Exception {
-    if (!expecting) {
-      expecting = true;
-      sinceNanos = environment.nanoTime();
-    } else if (environment.nanoTime() - sinceNanos > limitNanos && context.channel().isActive()) {
+    if (!awaitingReply) {
+      awaitingReply = true;
+      awaitingSinceNanos = environment.nanoTime();
+    } else if (environment.nanoTime() - awaitingSinceNanos > silenceLimitNanos
+        && context.channel().isActive()) {
       onSilent.accept(context.channel().remoteAddress());
       ChannelFuture unused = context.close();
     }
@@ -54,7 +56,7 @@ final class ConnectionGuard extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
-    expecting = false;
+    awaitingReply = false;
     super.channelRead(context, message);
   }
 

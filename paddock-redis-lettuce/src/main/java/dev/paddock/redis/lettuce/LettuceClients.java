@@ -93,7 +93,7 @@ public final class LettuceClients {
   }
 
   private LettuceStoreFactory primary(RedisURI uri, ReadFrom readFrom) {
-    return new LettuceStoreFactory(null, template, RedisUris.checked(uri), readFrom);
+    return new LettuceStoreFactory(null, template, RedisUris.validatedCopy(uri), readFrom);
   }
 
   private ClusterStoreFactory cluster(Collection<RedisURI> nodes) {

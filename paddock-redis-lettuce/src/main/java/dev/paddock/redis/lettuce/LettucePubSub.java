@@ -53,7 +53,7 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
       Events events,
       Supplier<CompletionStage<StatefulRedisPubSubConnection<byte[], byte[]>>> connect,
       Runnable cleanUp) {
-    Connecting.start(
+    Connections.start(
         environment,
         connect,
         (connection, failure) -> {
@@ -103,7 +103,7 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
   @Override
   public CompletionStage<?> close() {
     return closed.compareAndSet(false, true)
-        ? Connecting.close(connection).whenComplete((nothing, failure) -> cleanUp.run())
+        ? Connections.close(connection).whenComplete((nothing, failure) -> cleanUp.run())
         : CompletableFuture.completedFuture(null);
   }
 

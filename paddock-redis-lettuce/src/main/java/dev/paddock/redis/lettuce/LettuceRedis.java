@@ -84,7 +84,7 @@ public final class LettuceRedis {
     requireNonNull(client, "client");
     requireNonNull(readFrom, "readFrom");
     requireReconnect(client.getOptions());
-    return new LettuceStoreFactory(client, RedisUris.checked(uri), readFrom);
+    return new LettuceStoreFactory(client, RedisUris.validatedCopy(uri), readFrom);
   }
 
   private static void requireReconnect(ClientOptions options) {
@@ -143,7 +143,7 @@ public final class LettuceRedis {
    */
   public static StoreFactory connect(RedisURI uri, ReadFrom readFrom) {
     requireNonNull(readFrom, "readFrom");
-    return new LettuceStoreFactory(null, RedisUris.checked(uri), readFrom);
+    return new LettuceStoreFactory(null, RedisUris.validatedCopy(uri), readFrom);
   }
 
   /**
@@ -209,7 +209,7 @@ public final class LettuceRedis {
    * @throws IllegalArgumentException if the URI names no host
    */
   public static LeaseStoreFactory leases(RedisURI uri) {
-    return new LettuceStoreFactory(null, RedisUris.checked(uri), ReadFrom.UPSTREAM).leases(0);
+    return new LettuceStoreFactory(null, RedisUris.validatedCopy(uri), ReadFrom.UPSTREAM).leases(0);
   }
 
   /**
@@ -245,7 +245,8 @@ public final class LettuceRedis {
   public static LeaseStoreFactory leasesUsing(RedisClient client, RedisURI uri) {
     requireNonNull(client, "client");
     requireReconnect(client.getOptions());
-    return new LettuceStoreFactory(client, RedisUris.checked(uri), ReadFrom.UPSTREAM).leases(0);
+    return new LettuceStoreFactory(client, RedisUris.validatedCopy(uri), ReadFrom.UPSTREAM)
+        .leases(0);
   }
 
   /**
@@ -295,7 +296,7 @@ public final class LettuceRedis {
    * @throws IllegalArgumentException if a URI names no host, or there are fewer than 3
    */
   public static LettuceRedlock redlock(List<RedisURI> uris) {
-    return redlockOf(uris.stream().map(RedisUris::checked).toList());
+    return redlockOf(uris.stream().map(RedisUris::validatedCopy).toList());
   }
 
   private static LettuceRedlock redlockOf(List<RedisURI> uris) {

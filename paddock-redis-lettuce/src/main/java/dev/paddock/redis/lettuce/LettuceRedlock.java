@@ -115,8 +115,8 @@ public final class LettuceRedlock implements LeaseStoreFactory {
     List<RedlockNode> nodes = new ArrayList<>();
     for (RedisURI uri : uris) {
       LettuceStoreFactory connector = new LettuceStoreFactory(client, uri, ReadFrom.UPSTREAM);
-      LateTransport transport =
-          new LateTransport(
+      BackgroundConnectTransport transport =
+          new BackgroundConnectTransport(
               RedisUris.address(uri),
               environment,
               () -> connector.transport(environment, options),

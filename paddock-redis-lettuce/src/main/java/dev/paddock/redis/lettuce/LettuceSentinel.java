@@ -55,9 +55,10 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
   public CompletionStage<List<byte[]>> ask(String subcommand, String name) {
     StatefulRedisConnection<byte[], byte[]> open = connection.get();
     return (open == null
-            ? connector.apply(uri).thenApply(this::keep)
+            ? connector.apply(uri).thenApply(this::register)
             : CompletableFuture.completedFuture(open))
-        .thenCompose(ready -> send(ready, new Question(Call.args().add(subcommand).add(name))))
+        .thenCompose(
+            ready -> send(ready, new SentinelCommand(Call.args().add(subcommand).add(name))))
         .whenComplete(
             (reply, failure) -> {
               if (failure != null || closed) {
@@ -66,7 +67,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
             });
   }
 
-  private StatefulRedisConnection<byte[], byte[]> keep(
+  private StatefulRedisConnection<byte[], byte[]> register(
       StatefulRedisConnection<byte[], byte[]> opened) {
     connection.set(opened);
     opened.addListener(
@@ -75,7 +76,7 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
           public void onRedisDisconnected(RedisChannelHandler<?, ?> lost) {
             // Lettuce would reconnect at its own pace.
             if (connection.compareAndSet(opened, null)) {
-              var unused = Connecting.close(opened);
+              var unused = Connections.close(opened);
             }
           }
         });
@@ -83,19 +84,19 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
   }
 
   private CompletionStage<List<byte[]>> send(
-      StatefulRedisConnection<byte[], byte[]> open, Question question) {
+      StatefulRedisConnection<byte[], byte[]> open, SentinelCommand command) {
     Environment.Timer timeout =
         environment.schedule(
-            () -> question.reply.completeExceptionally(new TimeoutException("no answer in time")),
+            () -> command.reply.completeExceptionally(new TimeoutException("no answer in time")),
             uri.getTimeout().toNanos());
-    ((RedisChannelHandler<byte[], byte[]>) open).getChannelWriter().write(question);
-    return question.reply.whenComplete((reply, failure) -> timeout.cancel());
+    ((RedisChannelHandler<byte[], byte[]>) open).getChannelWriter().write(command);
+    return command.reply.whenComplete((reply, failure) -> timeout.cancel());
   }
 
   private void disconnect() {
     StatefulRedisConnection<byte[], byte[]> open = connection.getAndSet(null);
     if (open != null) {
-      var unused = Connecting.close(open);
+      var unused = Connections.close(open);
     }
   }
 
@@ -109,10 +110,10 @@ final class LettuceSentinel implements SentinelWatch.Sentinel {
    * A SENTINEL command that is written directly to the channel, which bypasses tracing. Dispatching
    * it would start a new trace for every poll.
    */
-  private static final class Question extends Command<byte[], byte[], List<byte[]>> {
+  private static final class SentinelCommand extends Command<byte[], byte[], List<byte[]>> {
     final CompletableFuture<List<byte[]>> reply = new CompletableFuture<>();
 
-    Question(CommandArgs<byte[], byte[]> args) {
+    SentinelCommand(CommandArgs<byte[], byte[]> args) {
       super(CommandType.SENTINEL, new BulkListOutput(), args);
     }
 

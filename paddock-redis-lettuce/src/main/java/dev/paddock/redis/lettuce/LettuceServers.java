@@ -100,7 +100,7 @@ public final class LettuceServers implements AutoCloseable {
    * @throws PaddockInterruptedException if the thread is interrupted; its flag is set
    */
   public StatefulRedisConnection<byte[], byte[]> connect(RedisURI uri) {
-    RedisURI target = RedisUris.copy(uri, RedisUris.step(uri, timeout));
+    RedisURI target = RedisUris.copy(uri, RedisUris.stepTimeout(uri, timeout));
     StatefulRedisConnection<byte[], byte[]> connection =
         await(
             target,
@@ -133,7 +133,8 @@ public final class LettuceServers implements AutoCloseable {
       Function<Exception, RuntimeException> explain,
       Supplier<CompletableFuture<C>> connect) {
     try {
-      return Connecting.withRetry(() -> connect.get().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
+      return Connections.withRetry(
+          () -> connect.get().get(timeout.toNanos(), TimeUnit.NANOSECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new PaddockInterruptedException(

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Connects to a server, checks its version and opens a store on it. */
 final class LettuceStoreFactory implements StoreFactory {
 
-  private static final int REPLICA_SHARES = 4;
+  private static final int REPLICA_TIMEOUT_DIVISOR = 4;
 
   private final @Nullable RedisClient applicationClient;
   private final ClientTemplate template;
@@ -75,20 +75,19 @@ final class LettuceStoreFactory implements StoreFactory {
         open(
             environment,
             options,
-            (transport, surroundings, rest) ->
-                RedisLeaseStore.open(transport, surroundings, rest, replicas));
+            (transport, env, rest) -> RedisLeaseStore.open(transport, env, rest, replicas));
   }
 
-  private <S> S open(Environment environment, StoreOptions options, StoreOpener<S> putting) {
+  private <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
     long start = environment.nanoTime();
     LettuceTransport transport;
     try {
       transport = transport(environment, options);
     } catch (ClusterFound e) {
       return new ClusterStoreFactory(null, template, List.of(uri))
-          .open(environment, StoreOpener.remaining(environment, start, options), putting);
+          .open(environment, StoreOpener.remaining(environment, start, options), opener);
     }
-    return putting.openOrClose(
+    return opener.openOrClose(
         transport,
         "Redis at " + RedisUris.address(uri),
         environment,
@@ -117,10 +116,10 @@ final class LettuceStoreFactory implements StoreFactory {
     LettuceTransport transport;
     try {
       Primary primary =
-          Connecting.withRetry(
+          Connections.withRetry(
               () ->
                   RedisUris.hasSentinels(target)
-                      ? opened(
+                      ? awaitOpen(
                           new SentinelPrimary(
                               environment,
                               client,
@@ -132,7 +131,7 @@ final class LettuceStoreFactory implements StoreFactory {
                           deadline)
                       : new Primary.Fixed(
                           target,
-                          connected(
+                          awaitConnection(
                               client.connectAsync(ByteArrayCodec.INSTANCE, target),
                               environment,
                               deadline)));
@@ -160,7 +159,7 @@ final class LettuceStoreFactory implements StoreFactory {
             " is a node of a cluster, whose values are read from its primaries: leave out readFrom");
       }
       if (!server.cluster()) {
-        readValuesElsewhere(transport, client, target, environment, options, deadline);
+        connectReplicas(transport, client, target, environment, options, deadline);
       }
     } catch (Exception e) {
       transport.close();
@@ -173,7 +172,7 @@ final class LettuceStoreFactory implements StoreFactory {
     return transport;
   }
 
-  private static Primary opened(SentinelPrimary primary, Environment environment, long deadline)
+  private static Primary awaitOpen(SentinelPrimary primary, Environment environment, long deadline)
       throws Exception {
     try {
       await(primary.open(), environment, deadline);
@@ -194,7 +193,7 @@ final class LettuceStoreFactory implements StoreFactory {
   }
 
   @SuppressWarnings("ReferenceEquality") // ReadFrom's constants are singletons.
-  private void readValuesElsewhere(
+  private void connectReplicas(
       LettuceTransport transport,
       RedisClient client,
       RedisURI target,
@@ -206,18 +205,18 @@ final class LettuceStoreFactory implements StoreFactory {
       return;
     }
     // Lettuce waits this long for an unresponsive replica, and then continues without it.
-    Duration share = options.connectTimeout().dividedBy(REPLICA_SHARES);
+    Duration share = options.connectTimeout().dividedBy(REPLICA_TIMEOUT_DIVISOR);
     RedisURI seed =
         share.compareTo(target.getTimeout()) < 0 ? RedisUris.copy(target, share) : target;
     CompletionStage<StatefulRedisMasterReplicaConnection<byte[], byte[]>> connecting =
         MasterReplica.connectAsync(client, ByteArrayCodec.INSTANCE, seed);
     StatefulRedisMasterReplicaConnection<byte[], byte[]> connection =
-        connected(connecting, environment, deadline);
+        awaitConnection(connecting, environment, deadline);
     connection.setReadFrom(readFrom);
     transport.readFrom(connection, options.commandTimeout().dividedBy(2).toNanos());
   }
 
-  static <C extends StatefulConnection<byte[], byte[]>> C connected(
+  static <C extends StatefulConnection<byte[], byte[]>> C awaitConnection(
       CompletionStage<C> connecting, Environment environment, long deadline) throws Exception {
     try {
       return requireNonNull(await(connecting, environment, deadline));
@@ -226,7 +225,7 @@ final class LettuceStoreFactory implements StoreFactory {
       connecting.whenComplete(
           (late, failed) -> {
             if (late != null) {
-              CompletableFuture<?> unused = Connecting.close(late);
+              CompletableFuture<?> unused = Connections.close(late);
             }
           });
       throw e;

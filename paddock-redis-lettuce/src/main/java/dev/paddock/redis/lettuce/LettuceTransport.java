@@ -44,9 +44,9 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   private final Environment environment;
   private final Primary primary;
-  private final @Nullable OwnedClient owned;
+  private final @Nullable OwnedClient ownedClient;
   private final Link link;
-  private final Subscriptions hints;
+  private final Subscriptions subscriptions;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final ConnectionPolicy policy;
@@ -56,11 +56,11 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
    * Takes over a connection.
    *
    * @param client makes the connection for subscriptions
-   * @param owned the same client, if it is to be shut down with the transport
+   * @param ownedClient the same client, if it is to be shut down with the transport
    */
   LettuceTransport(
       RedisClient client,
-      @Nullable OwnedClient owned,
+      @Nullable OwnedClient ownedClient,
       RedisURI uri,
       Secrets secrets,
       Primary primary,
@@ -68,7 +68,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       StoreOptions options) {
     this.environment = environment;
     this.primary = primary;
-    this.owned = owned;
+    this.ownedClient = ownedClient;
     String address = RedisUris.address(uri);
     long commandNanos = options.commandTimeout().toNanos();
     this.link =
@@ -79,8 +79,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
             commandNanos,
             ConnectionPolicy.MAX_PENDING,
             call -> primary.connection().dispatch(call),
-            this::unusable);
-    this.hints =
+            this::onUnusable);
+    this.subscriptions =
         new Subscriptions(
             environment,
             commandNanos,
@@ -92,17 +92,17 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                     false,
                     events,
                     () -> {
-                      Connecting.requireRunning(primary.connection());
+                      Connections.requireRunning(primary.connection());
                       return client.connectPubSubAsync(ByteArrayCodec.INSTANCE, primary.uri());
                     },
                     () -> {}));
     this.policy = new ConnectionPolicy(environment);
-    primary.serve(link, hints::reconnect);
+    primary.attach(link, subscriptions::reconnect);
   }
 
   /** Routes further reads through a connection with a ReadFrom setting, and takes it over. */
-  void readFrom(StatefulConnection<byte[], byte[]> source, long patienceNanos) {
-    replicas = new ReplicaReads(environment, source, link, patienceNanos);
+  void readFrom(StatefulConnection<byte[], byte[]> source, long timeoutNanos) {
+    replicas = new ReplicaReads(environment, source, link, timeoutNanos);
   }
 
   @Override
@@ -116,8 +116,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
-    ReplicaReads elsewhere = replicas;
-    return elsewhere == null ? link.send(command.apply(link)) : elsewhere.read(command);
+    ReplicaReads reads = replicas;
+    return reads == null ? link.send(command.apply(link)) : reads.read(command);
   }
 
   static Call<byte @Nullable []> getCall(Call.Owner owner, byte[] key) {
@@ -197,10 +197,10 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribe(channel, onMessage::accept);
+    return subscriptions.subscribe(channel, onMessage::accept);
   }
 
-  private void unusable() {
+  private void onUnusable() {
     if (policy.tryReconnect()) {
       reconnect();
     }
@@ -208,8 +208,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
 
   /** Replaces the connections. With an application's client, only sends QUIT on the main one. */
   private void reconnect() {
-    if (owned != null) {
-      owned.reconnect();
+    if (ownedClient != null) {
+      ownedClient.reconnect();
       return;
     }
     try {
@@ -217,7 +217,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
           .connection()
           .dispatch(
               new Call<>(
-                  link.uncounted(),
+                  link.untrackedOwner(),
                   CommandType.QUIT,
                   new StatusOutput<>(ByteArrayCodec.INSTANCE),
                   Call.args()));
@@ -233,13 +233,13 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   /** Returns the number of replica reads that await a reply. */
-  int openReads() {
-    ReplicaReads elsewhere = replicas;
-    return elsewhere == null ? 0 : elsewhere.open();
+  int pendingReplicaReads() {
+    ReplicaReads reads = replicas;
+    return reads == null ? 0 : reads.pendingCount();
   }
 
-  Subscriptions hints() {
-    return hints;
+  Subscriptions subscriptions() {
+    return subscriptions;
   }
 
   @Override
@@ -248,8 +248,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       link.close();
       CompletionStage<Void> ended =
           CompletableFuture.allOf(
-                  primary.close(), hints.close().toCompletableFuture(), closeReplicas())
-              .handle((nothing, failed) -> owned)
+                  primary.close(), subscriptions.close().toCompletableFuture(), closeReplicas())
+              .handle((nothing, failed) -> ownedClient)
               .thenCompose(
                   client ->
                       client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
@@ -262,8 +262,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
   }
 
   private CompletableFuture<Void> closeReplicas() {
-    ReplicaReads elsewhere = replicas;
-    return elsewhere == null ? CompletableFuture.completedFuture(null) : elsewhere.close();
+    ReplicaReads reads = replicas;
+    return reads == null ? CompletableFuture.completedFuture(null) : reads.close();
   }
 
   /** Waits a limited time for the shutdown to finish. */

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends, queues or rejects commands, depending on the state of their connection. Thread-safe. */
 final class Link implements RedisConnectionStateListener, Call.Owner {
   /*
-   * UP            Commands go to Lettuce, up to WINDOW at a time, and the rest queue here in order.
+   * UP            Up to MAX_IN_FLIGHT commands go to Lettuce, and the rest queue here in order.
    *               This keeps the event loop free to read replies during a burst.
    * RECONNECTING  The connection was lost. Commands queue here, so a brief disconnect fails no
    *               read. This grace period lasts for one command timeout from the loss, so an
@@ -47,11 +47,11 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
    * Calls into Lettuce and completions run outside the lock, because they call back.
    */
   /** The maximum number of commands in flight. */
-  static final int WINDOW = 8_192;
+  static final int MAX_IN_FLIGHT = 8_192;
 
   private enum State {
     UP,
-    BRIDGING,
+    RECONNECTING,
     DOWN,
     CLOSED
   }
@@ -59,20 +59,20 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   private final Environment environment;
   private final String address;
   private final Secrets secrets;
-  private final long bridgeNanos;
-  private final int openMax;
-  private final Consumer<Call<?>> wire;
+  private final long graceNanos;
+  private final int maxPending;
+  private final Consumer<Call<?>> dispatcher;
   private final Runnable onUnusable;
 
   /**
    * Identifies the server behind one connection. After a reconnect, the same address may lead to a
    * server with another clock. Compared by identity, because every read looks it up.
    */
-  private static final class Node {
+  private static final class ConnectionId {
     private final String address;
     private final long connection;
 
-    Node(String address, long connection) {
+    ConnectionId(String address, long connection) {
       this.address = address;
       this.connection = connection;
     }
@@ -83,76 +83,77 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  private final AtomicInteger open = new AtomicInteger();
+  private final AtomicInteger pendingCount = new AtomicInteger();
   private final ShortLock lock = new ShortLock();
   private volatile State state = State.UP;
   private Deque<Call<?>> waiting = new ArrayDeque<>(); // guarded by lock
-  private Environment.@Nullable Timer bridgeEnd; // guarded by lock
-  private long bridges; // guarded by lock
+  private Environment.@Nullable Timer graceTimer; // guarded by lock
+  private long disconnects; // guarded by lock
   private boolean draining; // guarded by lock
-  private boolean watching; // guarded by lock
-  private volatile boolean backlog; // written under lock
+  private boolean progressCheckScheduled; // guarded by lock
+  private volatile boolean hasBacklog; // written under lock
   private final Progress progress;
   private volatile String lastFailure = "";
-  private volatile Node node;
+  private volatile ConnectionId node;
 
   /**
    * Creates a link in the state UP.
    *
-   * @param bridgeNanos how long commands wait for a reconnect after the connection is lost
-   * @param openMax the maximum number of unanswered commands
-   * @param wire hands a command to Lettuce
+   * @param graceNanos how long commands wait for a reconnect after the connection is lost
+   * @param maxPending the maximum number of unanswered commands
+   * @param dispatcher hands a command to Lettuce
    * @param onUnusable runs when an error reply means that the connection should be replaced
    */
   Link(
       Environment environment,
       String address,
       Secrets secrets,
-      long bridgeNanos,
-      int openMax,
-      Consumer<Call<?>> wire,
+      long graceNanos,
+      int maxPending,
+      Consumer<Call<?>> dispatcher,
       Runnable onUnusable) {
     this.environment = environment;
     this.address = address;
     this.secrets = secrets;
-    this.bridgeNanos = bridgeNanos;
-    this.openMax = openMax;
-    this.wire = wire;
+    this.graceNanos = graceNanos;
+    this.maxPending = maxPending;
+    this.dispatcher = dispatcher;
     this.onUnusable = onUnusable;
-    this.node = new Node(address, 1);
-    this.progress = new Progress(environment, bridgeNanos, () -> Math.min(open.get(), WINDOW));
+    this.node = new ConnectionId(address, 1);
+    this.progress =
+        new Progress(environment, graceNanos, () -> Math.min(pendingCount.get(), MAX_IN_FLIGHT));
   }
 
   <T> Call<T> send(Call<T> call) {
     if (call.getType() == CommandType.MGET) {
       progress.awaitBulk(call.getArgs().count(), call);
     }
-    int pending = open.incrementAndGet();
-    if (pending > openMax) {
-      refuse(call, openMax + " commands are already waiting for a reply");
-    } else if (state == State.UP && !backlog && pending <= WINDOW) {
-      wire(call);
+    int pending = pendingCount.incrementAndGet();
+    if (pending > maxPending) {
+      refuse(call, maxPending + " commands are already waiting for a reply");
+    } else if (state == State.UP && !hasBacklog && pending <= MAX_IN_FLIGHT) {
+      dispatch(call);
     } else {
-      hold(call);
+      queueOrReject(call);
     }
     return call;
   }
 
-  private void hold(Call<?> call) {
+  private void queueOrReject(Call<?> call) {
     State now;
     lock.lock();
     try {
       now = state;
-      if (now == State.BRIDGING || now == State.UP) {
+      if (now == State.RECONNECTING || now == State.UP) {
         waiting.add(call);
-        backlog = true;
+        hasBacklog = true;
         resume();
       }
     } finally {
       lock.unlock();
     }
     switch (now) {
-      case UP, BRIDGING -> {}
+      case UP, RECONNECTING -> {}
       case DOWN -> refuse(call, "the connection is down; still reconnecting" + lastFailure);
       case CLOSED -> refuse(call, "the connection was closed");
     }
@@ -166,11 +167,11 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     if (state != State.UP || waiting.isEmpty()) {
       return;
     }
-    if (!draining && open.get() - waiting.size() <= WINDOW / 2) {
+    if (!draining && pendingCount.get() - waiting.size() <= MAX_IN_FLIGHT / 2) {
       draining = schedule(this::drain, 0) != null;
     }
-    if (!watching) {
-      watch(false);
+    if (!progressCheckScheduled) {
+      scheduleProgressCheck(false);
     }
   }
 
@@ -178,25 +179,27 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     List<Call<?>> batch = new ArrayList<>();
     lock.lock();
     try {
-      while (state == State.UP && !waiting.isEmpty() && open.get() - waiting.size() < WINDOW) {
+      while (state == State.UP
+          && !waiting.isEmpty()
+          && pendingCount.get() - waiting.size() < MAX_IN_FLIGHT) {
         batch.add(waiting.remove());
       }
     } finally {
       lock.unlock();
     }
-    batch.forEach(this::wire);
+    batch.forEach(this::dispatch);
     lock.lock();
     try {
       draining = false;
-      backlog = !waiting.isEmpty();
+      hasBacklog = !waiting.isEmpty();
       resume();
     } finally {
       lock.unlock();
     }
   }
 
-  private void watch(boolean suspected) {
-    watching = schedule(() -> checkProgress(suspected), bridgeNanos) != null;
+  private void scheduleProgressCheck(boolean suspected) {
+    progressCheckScheduled = schedule(() -> checkProgress(suspected), graceNanos) != null;
   }
 
   /** Drops the backlog of a silent server. It takes two checks, as one may follow a JVM pause. */
@@ -204,26 +207,26 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     Deque<Call<?>> stalled;
     lock.lock();
     try {
-      watching = false;
+      progressCheckScheduled = false;
       if (state != State.UP || waiting.isEmpty()) {
         return;
       }
-      boolean silent = silentNanos() >= bridgeNanos;
+      boolean silent = silentNanos() >= graceNanos;
       if (!silent || !suspected) {
-        watch(silent);
+        scheduleProgressCheck(silent);
         return;
       }
-      stalled = leave(State.UP);
+      stalled = transitionTo(State.UP);
     } finally {
       lock.unlock();
     }
     // ConnectionGuard notices a dead connection only when something is written.
-    wire(stalled.remove());
+    dispatch(stalled.remove());
     stalled.forEach(call -> refuse(call, "the server has stopped answering"));
   }
 
   @Override
-  public void progressed() {
+  public void onProgress() {
     progress.advanced();
   }
 
@@ -240,9 +243,9 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     return state == State.CLOSED;
   }
 
-  private void wire(Call<?> call) {
+  private void dispatch(Call<?> call) {
     try {
-      wire.accept(call);
+      dispatcher.accept(call);
     } catch (RuntimeException e) {
       call.completeExceptionally(e);
     }
@@ -255,21 +258,21 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
 
   @Override
   public void onRedisConnected(RedisChannelHandler<?, ?> connection, SocketAddress socketAddress) {
-    up();
+    onConnected();
   }
 
   @Override
   public void onRedisDisconnected(RedisChannelHandler<?, ?> connection) {
-    lost();
+    onDisconnected();
   }
 
-  void up() {
+  void onConnected() {
     // Lettuce reports connects one at a time, so this increment cannot race.
-    node = new Node(address, node.connection + 1);
+    node = new ConnectionId(address, node.connection + 1);
     lastFailure = "";
     lock.lock();
     try {
-      waiting = leave(State.UP);
+      waiting = transitionTo(State.UP);
     } finally {
       lock.unlock();
     }
@@ -277,13 +280,13 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   /** Starts the grace period, once. Lettuce also reports each failed handshake as a disconnect. */
-  void lost() {
+  void onDisconnected() {
     lock.lock();
     try {
       if (state == State.UP) {
-        state = State.BRIDGING;
-        long bridge = ++bridges;
-        bridgeEnd = schedule(() -> bridgeOver(bridge), bridgeNanos);
+        state = State.RECONNECTING;
+        long disconnect = ++disconnects;
+        graceTimer = schedule(() -> endGracePeriod(disconnect), graceNanos);
       }
     } finally {
       lock.unlock();
@@ -299,15 +302,15 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     }
   }
 
-  private void bridgeOver(long bridge) {
+  private void endGracePeriod(long disconnect) {
     Deque<Call<?>> late;
     lock.lock();
     try {
       // A timer that could not be cancelled in time must not end a later grace period.
-      if (state != State.BRIDGING || bridge != bridges) {
+      if (state != State.RECONNECTING || disconnect != disconnects) {
         return;
       }
-      late = leave(State.DOWN);
+      late = transitionTo(State.DOWN);
     } finally {
       lock.unlock();
     }
@@ -317,39 +320,39 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   /** Ends the grace period early and fails the queued commands, as no reconnect is expected. */
-  void unreachable(String why) {
-    Deque<Call<?>> vain;
+  void markUnreachable(String why) {
+    Deque<Call<?>> queued;
     lastFailure = ". Last error: " + why;
     lock.lock();
     try {
-      if (state != State.BRIDGING) {
+      if (state != State.RECONNECTING) {
         return;
       }
-      vain = leave(State.DOWN);
+      queued = transitionTo(State.DOWN);
     } finally {
       lock.unlock();
     }
-    for (Call<?> call : vain) {
+    for (Call<?> call : queued) {
       refuse(call, why);
     }
   }
 
   void close() {
-    for (Call<?> call : leave(State.CLOSED)) {
+    for (Call<?> call : transitionTo(State.CLOSED)) {
       refuse(call, "the connection was closed");
     }
   }
 
   /** Changes the state unless the link is closed, and removes and returns the queued commands. */
-  private Deque<Call<?>> leave(State next) {
+  private Deque<Call<?>> transitionTo(State next) {
     lock.lock();
     try {
       if (state != State.CLOSED) {
         state = next;
       }
-      if (bridgeEnd != null) {
-        bridgeEnd.cancel();
-        bridgeEnd = null;
+      if (graceTimer != null) {
+        graceTimer.cancel();
+        graceTimer = null;
       }
       Deque<Call<?>> left = waiting;
       waiting = new ArrayDeque<>();
@@ -368,19 +371,19 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
     return state == State.UP;
   }
 
-  boolean isBridging() {
-    return state == State.BRIDGING;
+  boolean isReconnecting() {
+    return state == State.RECONNECTING;
   }
 
   /** Returns the number of commands that await a reply. */
-  int open() {
-    return open.get();
+  int pendingCount() {
+    return pendingCount.get();
   }
 
   @Override
-  public void settled() {
-    open.decrementAndGet();
-    if (backlog) {
+  public void onEnded() {
+    pendingCount.decrementAndGet();
+    if (hasBacklog) {
       lock.lock();
       try {
         resume();
@@ -391,25 +394,25 @@ final class Link implements RedisConnectionStateListener, Call.Owner {
   }
 
   /** Returns an owner for commands that bypass this link's queue and count. */
-  Call.Owner uncounted() {
+  Call.Owner untrackedOwner() {
     return new Call.Owner() {
       @Override
-      public void settled() {}
+      public void onEnded() {}
 
       @Override
-      public StoreException unanswered(Throwable cause, boolean mayHaveHappened) {
-        return Link.this.unanswered(cause, mayHaveHappened);
+      public StoreException noReplyException(Throwable cause, boolean mayHaveHappened) {
+        return Link.this.noReplyException(cause, mayHaveHappened);
       }
     };
   }
 
   @Override
-  public void unusable() {
+  public void onUnusable() {
     onUnusable.run();
   }
 
   @Override
-  public StoreException unanswered(Throwable cause, boolean mayHaveHappened) {
+  public StoreException noReplyException(Throwable cause, boolean mayHaveHappened) {
     String what =
         mayHaveHappened
             ? "no answer from Redis at " + address + ", the command may have been executed: "

@@ -57,7 +57,7 @@ final class OwnedClient implements NettyCustomizer {
   private static final int KEEP_ALIVE_PROBES = 3;
 
   /** The maximum number of commands that are combined into one socket write. */
-  private static final int WRITTEN_TOGETHER = 256;
+  private static final int MAX_COMMANDS_PER_WRITE = 256;
 
   private static final long SHUTDOWN_SECONDS = 2;
 
@@ -101,7 +101,7 @@ final class OwnedClient implements NettyCustomizer {
             .build();
     if (seeds.isEmpty()) {
       RedisClient one = RedisClient.create(resources);
-      one.setOptions(configured(template.options().mutate(), connectTimeout).build());
+      one.setOptions(configure(template.options().mutate(), connectTimeout).build());
       client = one;
     } else {
       RedisClusterClient cluster = RedisClusterClient.create(resources, seeds);
@@ -112,7 +112,7 @@ final class OwnedClient implements NettyCustomizer {
 
   private static ClusterClientOptions clusterOptions(ClientOptions given, Duration connectTimeout) {
     ClusterClientOptions.Builder builder = ClusterClientOptions.builder(given);
-    configured(builder, connectTimeout);
+    configure(builder, connectTimeout);
     ClusterTopologyRefreshOptions refresh = builder.build().getTopologyRefreshOptions();
     if (!refresh.isPeriodicRefreshEnabled()) {
       builder.topologyRefreshOptions(
@@ -124,7 +124,7 @@ final class OwnedClient implements NettyCustomizer {
     return builder.build();
   }
 
-  private static ClientOptions.Builder configured(
+  private static ClientOptions.Builder configure(
       ClientOptions.Builder builder, Duration connectTimeout) {
     // Lettuce refuses this setting for RESP2 subscriptions, which cannot send AUTH.
     if (builder.build().getConfiguredProtocolVersion() != ProtocolVersion.RESP2) {
@@ -172,8 +172,10 @@ final class OwnedClient implements NettyCustomizer {
   public void afterChannelInitialized(Channel channel) {
     channels.add(channel);
     // Close all connections to a dead server, since an idle pub/sub connection would not notice.
-    channel.pipeline().addFirst(new ConnectionGuard(environment, silenceNanos, this::leave));
-    channel.pipeline().addFirst(new FlushConsolidationHandler(WRITTEN_TOGETHER, true));
+    channel
+        .pipeline()
+        .addFirst(new ConnectionGuard(environment, silenceNanos, this::disconnectFrom));
+    channel.pipeline().addFirst(new FlushConsolidationHandler(MAX_COMMANDS_PER_WRITE, true));
     customizer.afterChannelInitialized(channel);
   }
 
@@ -189,7 +191,7 @@ final class OwnedClient implements NettyCustomizer {
   }
 
   /** Closes the connections to an address, so that they are reconnected. */
-  private void leave(SocketAddress address) {
+  private void disconnectFrom(SocketAddress address) {
     channels.close(channel -> address.equals(channel.remoteAddress()));
   }
 
@@ -200,11 +202,11 @@ final class OwnedClient implements NettyCustomizer {
         channels
             .closeAll(resources.eventExecutorGroup())
             .thenCompose(closed -> client.shutdownAsync(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS));
-    closing.whenComplete((nothing, failed) -> endThreads(done));
+    closing.whenComplete((nothing, failed) -> shutdownResources(done));
     return done;
   }
 
-  private void endThreads(CompletableFuture<Void> done) {
+  private void shutdownResources(CompletableFuture<Void> done) {
     Future<?> unused =
         resources
             .shutdown(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS)

@@ -15,7 +15,7 @@ interface Primary {
   StatefulRedisConnection<byte[], byte[]> connection();
 
   /** Starts reporting the connection's state to the link, and failovers to {@code onMoved}. */
-  void serve(Link link, Runnable onMoved);
+  void attach(Link link, Runnable onMoved);
 
   CompletableFuture<?> close();
 
@@ -23,13 +23,13 @@ interface Primary {
   record Fixed(RedisURI uri, StatefulRedisConnection<byte[], byte[]> connection)
       implements Primary {
     @Override
-    public void serve(Link link, Runnable onMoved) {
+    public void attach(Link link, Runnable onMoved) {
       connection.addListener(link);
     }
 
     @Override
     public CompletableFuture<?> close() {
-      return Connecting.close(connection);
+      return Connections.close(connection);
     }
   }
 }

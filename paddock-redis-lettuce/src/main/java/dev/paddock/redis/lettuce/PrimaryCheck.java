@@ -23,57 +23,57 @@ import java.util.function.Supplier;
  * <p>The check passes if the ACL forbids ROLE or the reply times out. Thread-safe.
  */
 final class PrimaryCheck {
-  private static final long AGAIN_NANOS = 250_000_000;
+  private static final long RETRY_DELAY_NANOS = 250_000_000;
 
   /** Enough retries for the two seconds in which Sentinels learn of a failover. */
-  static final int REPLICAS_MAX = 8;
+  static final int MAX_RETRIES = 8;
 
   private final Environment environment;
   private final Link link;
-  private final long answerNanos;
+  private final long timeoutNanos;
   private final Supplier<CompletionStage<List<byte[]>>> role;
 
   /** Incremented by each connect, disconnect and result, which invalidates earlier checks. */
-  private final AtomicLong era = new AtomicLong();
+  private final AtomicLong generation = new AtomicLong();
 
   /**
    * Creates the check.
    *
-   * @param answerNanos the timeout for ROLE
+   * @param timeoutNanos the timeout for ROLE
    * @param role sends ROLE; may throw
    */
   PrimaryCheck(
       Environment environment,
       Link link,
-      long answerNanos,
+      long timeoutNanos,
       Supplier<CompletionStage<List<byte[]>>> role) {
     this.environment = environment;
     this.link = link;
-    this.answerNanos = answerNanos;
+    this.timeoutNanos = timeoutNanos;
     this.role = role;
   }
 
-  void connected() {
-    ask(era.incrementAndGet(), 0);
+  void onConnected() {
+    checkRole(generation.incrementAndGet(), 0);
   }
 
-  void lost() {
-    era.incrementAndGet();
-    link.lost();
+  void onDisconnected() {
+    generation.incrementAndGet();
+    link.onDisconnected();
   }
 
   /** Skips the check for a new connection whose role has already been verified. */
-  void confirmed() {
-    era.incrementAndGet();
-    link.up();
+  void markVerified() {
+    generation.incrementAndGet();
+    link.onConnected();
   }
 
-  private void ask(long begun, int replicas) {
-    if (era.get() != begun) {
+  private void checkRole(long startGeneration, int retries) {
+    if (generation.get() != startGeneration) {
       return;
     }
     Environment.Timer timer =
-        environment.schedule(() -> verdict(begun, false, replicas), answerNanos);
+        environment.schedule(() -> onResult(startGeneration, false, retries), timeoutNanos);
     CompletionStage<List<byte[]>> reply;
     try {
       reply = role.get();
@@ -83,18 +83,18 @@ final class PrimaryCheck {
     reply.whenComplete(
         (says, failed) -> {
           timer.cancel();
-          verdict(begun, failed == null && isReplica(says), replicas);
+          onResult(startGeneration, failed == null && isReplica(says), retries);
         });
   }
 
-  private void verdict(long begun, boolean replica, int replicas) {
-    if (!era.compareAndSet(begun, begun + 1)) {
+  private void onResult(long startGeneration, boolean replica, int retries) {
+    if (!generation.compareAndSet(startGeneration, startGeneration + 1)) {
       return;
     }
-    if (replica && replicas < REPLICAS_MAX) {
-      environment.schedule(() -> ask(begun + 1, replicas + 1), AGAIN_NANOS);
+    if (replica && retries < MAX_RETRIES) {
+      environment.schedule(() -> checkRole(startGeneration + 1, retries + 1), RETRY_DELAY_NANOS);
     } else {
-      link.up();
+      link.onConnected();
     }
   }
 

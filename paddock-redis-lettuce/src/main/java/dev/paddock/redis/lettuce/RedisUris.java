@@ -44,7 +44,7 @@ final class RedisUris {
     RedisURI.Builder uri = settings(address).withSentinelMasterId(address.primary());
     address.hosts().forEach(host -> uri.withSentinel(RedisURI.create(host.name(), host.port())));
     // Apply the TLS settings again, so that they cover the Sentinels too.
-    return checked(secured(uri, address).build());
+    return validatedCopy(applyTls(uri, address).build());
   }
 
   private static List<RedisURI> servers(RedisAddress address) {
@@ -55,7 +55,7 @@ final class RedisUris {
 
   private static RedisURI.Builder settings(RedisAddress address) {
     LettuceVersion.requireSupported();
-    RedisURI.Builder uri = secured(RedisURI.builder(), address).withDatabase(address.database());
+    RedisURI.Builder uri = applyTls(RedisURI.builder(), address).withDatabase(address.database());
     String password = address.password();
     if (password != null && address.user() != null) {
       uri.withAuthentication(address.user(), password);
@@ -76,7 +76,7 @@ final class RedisUris {
     return uri;
   }
 
-  private static RedisURI.Builder secured(RedisURI.Builder uri, RedisAddress address) {
+  private static RedisURI.Builder applyTls(RedisURI.Builder uri, RedisAddress address) {
     return uri.withSsl(address.tls())
         .withVerifyPeer(SslVerifyMode.valueOf(address.verification().name()));
   }
@@ -85,7 +85,7 @@ final class RedisUris {
   static List<RedisURI> seeds(Collection<RedisURI> nodes) {
     List<RedisURI> seeds = new ArrayList<>();
     for (RedisURI node : nodes) {
-      RedisURI own = checked(node);
+      RedisURI own = validatedCopy(node);
       if (hasSentinels(own)) {
         throw new IllegalArgumentException("the URI of a cluster node must not list Sentinels");
       }
@@ -141,7 +141,7 @@ final class RedisUris {
   }
 
   /** Validates a URI and returns a copy, because RedisURI is mutable. */
-  static RedisURI checked(RedisURI uri) {
+  static RedisURI validatedCopy(RedisURI uri) {
     requireNonNull(uri, "uri");
     if (uri.getSentinels().isEmpty() && uri.getSentinelMasterId() == null) {
       checkHost(uri, "the RedisURI");
@@ -198,7 +198,7 @@ final class RedisUris {
    * Returns how long each step of connecting may take, so that one Sentinel that hangs does not use
    * up the time of the others and of the primary.
    */
-  static Duration step(RedisURI uri, Duration connectTimeout) {
+  static Duration stepTimeout(RedisURI uri, Duration connectTimeout) {
     return connectTimeout.dividedBy(uri.getSentinels().size() + 1L);
   }
 

@@ -16,7 +16,7 @@ import java.util.function.Function;
 /** Routes reads by Lettuce's ReadFrom setting, and falls back to the primary. Thread-safe. */
 final class ReplicaReads implements Call.Owner {
   /** The maximum number of pending replica reads. Further reads go straight to the primary. */
-  static final int OPEN_MAX = 1_000;
+  static final int MAX_PENDING = 1_000;
 
   /** How long replicas are skipped after a read has timed out. */
   private static final long PAUSE_NANOS = 1_000_000_000;
@@ -24,44 +24,44 @@ final class ReplicaReads implements Call.Owner {
   private final Environment environment;
   private final StatefulConnection<byte[], byte[]> connection;
   private final Link link;
-  private final long patienceNanos;
-  private final AtomicInteger open = new AtomicInteger();
+  private final long timeoutNanos;
+  private final AtomicInteger pending = new AtomicInteger();
 
   /** When a replica read last timed out. The initial value causes no pause. */
-  private volatile long silentAt;
+  private volatile long timedOutAt;
 
   /**
    * Takes over a connection.
    *
    * @param link the link to the primary
-   * @param patienceNanos how long to wait for a replica before reading from the primary
+   * @param timeoutNanos how long to wait for a replica before reading from the primary
    */
   ReplicaReads(
       Environment environment,
       StatefulConnection<byte[], byte[]> connection,
       Link link,
-      long patienceNanos) {
+      long timeoutNanos) {
     this.environment = environment;
     this.connection = connection;
     this.link = link;
-    this.patienceNanos = patienceNanos;
-    this.silentAt = environment.nanoTime() - PAUSE_NANOS;
+    this.timeoutNanos = timeoutNanos;
+    this.timedOutAt = environment.nanoTime() - PAUSE_NANOS;
   }
 
   /** Sends a read. The function creates a new call for each server that is tried. */
   <T> CompletionStage<T> read(Function<Call.Owner, Call<T>> command) {
-    if (environment.nanoTime() - silentAt < PAUSE_NANOS) {
+    if (environment.nanoTime() - timedOutAt < PAUSE_NANOS) {
       return link.send(command.apply(link));
     }
-    if (open.incrementAndGet() > OPEN_MAX) {
-      open.decrementAndGet();
+    if (pending.incrementAndGet() > MAX_PENDING) {
+      pending.decrementAndGet();
       return link.send(command.apply(link));
     }
     CompletableFuture<T> result = new CompletableFuture<>();
-    AtomicBoolean passedOver = new AtomicBoolean();
-    Runnable ask =
+    AtomicBoolean fellBack = new AtomicBoolean();
+    Runnable fallBack =
         () -> {
-          if (passedOver.compareAndSet(false, true) && !result.isDone()) {
+          if (fellBack.compareAndSet(false, true) && !result.isDone()) {
             CompletionStage<T> primary = link.send(command.apply(link));
             primary.whenComplete(
                 (value, failed) -> {
@@ -73,22 +73,22 @@ final class ReplicaReads implements Call.Owner {
                 });
           }
         };
-    Environment.Timer patience =
+    Environment.Timer timeout =
         environment.schedule(
             () -> {
-              silentAt = environment.nanoTime();
-              ask.run();
+              timedOutAt = environment.nanoTime();
+              fallBack.run();
             },
-            patienceNanos);
+            timeoutNanos);
     Call<T> call = command.apply(this);
     CompletableFuture<?> unused =
         call.whenComplete(
             (value, failed) -> {
-              patience.cancel();
+              timeout.cancel();
               if (failed == null) {
                 result.complete(value);
               } else {
-                ask.run();
+                fallBack.run();
               }
             });
     dispatch(call);
@@ -105,21 +105,21 @@ final class ReplicaReads implements Call.Owner {
   }
 
   /** Returns the number of reads that await a reply. */
-  int open() {
-    return open.get();
+  int pendingCount() {
+    return pending.get();
   }
 
   @Override
-  public void settled() {
-    open.decrementAndGet();
+  public void onEnded() {
+    pending.decrementAndGet();
   }
 
   @Override
-  public StoreException unanswered(Throwable cause, boolean mayHaveHappened) {
-    return link.unanswered(cause, mayHaveHappened);
+  public StoreException noReplyException(Throwable cause, boolean mayHaveHappened) {
+    return link.noReplyException(cause, mayHaveHappened);
   }
 
   CompletableFuture<Void> close() {
-    return Connecting.close(connection);
+    return Connections.close(connection);
   }
 }

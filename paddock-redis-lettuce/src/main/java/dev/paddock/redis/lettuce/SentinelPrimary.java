@@ -40,7 +40,7 @@ final class SentinelPrimary implements Primary {
 
   private final Environment environment;
   private final RedisClient client;
-  private final RedisURI group;
+  private final RedisURI sentinelUri;
   private final long commandNanos;
   private final SentinelWatch watch;
 
@@ -50,7 +50,8 @@ final class SentinelPrimary implements Primary {
           thrown -> log.log(System.Logger.Level.DEBUG, "a change of primary failed", thrown));
 
   /** The current connection, a candidate, and former ones that still await replies. */
-  private final Set<StatefulRedisConnection<byte[], byte[]>> open = ConcurrentHashMap.newKeySet();
+  private final Set<StatefulRedisConnection<byte[], byte[]>> openConnections =
+      ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Fixed current;
   private volatile boolean closed;
@@ -58,20 +59,21 @@ final class SentinelPrimary implements Primary {
   SentinelPrimary(
       Environment environment,
       RedisClient client,
-      RedisURI group,
+      RedisURI sentinelUri,
       long commandNanos,
       OpenFailures failures,
       Secrets secrets) {
     this.environment = environment;
     this.client = client;
-    this.group = group;
+    this.sentinelUri = sentinelUri;
     this.commandNanos = commandNanos;
     List<LettuceSentinel> sentinels = new ArrayList<>();
-    for (RedisURI sentinel : group.getSentinels()) {
+    for (RedisURI sentinel : sentinelUri.getSentinels()) {
       sentinels.add(new LettuceSentinel(environment, sentinel, this::connect));
     }
     this.watch =
-        new SentinelWatch(environment, group.getSentinelMasterId(), sentinels, failures, secrets);
+        new SentinelWatch(
+            environment, sentinelUri.getSentinelMasterId(), sentinels, failures, secrets);
   }
 
   /** Asks the Sentinels, and connects to the primary. The caller closes this if that fails. */
@@ -80,11 +82,12 @@ final class SentinelPrimary implements Primary {
   }
 
   private CompletionStage<Fixed> connectTo(Host host) {
-    RedisURI uri = RedisURI.builder(group).withHost(host.name()).withPort(host.port()).build();
+    RedisURI uri =
+        RedisURI.builder(sentinelUri).withHost(host.name()).withPort(host.port()).build();
     return connect(uri)
         .thenApply(
             connection -> {
-              open.add(connection);
+              openConnections.add(connection);
               if (closed) {
                 retire(connection);
               }
@@ -99,7 +102,7 @@ final class SentinelPrimary implements Primary {
             target -> {
               Fixed now = current;
               if (now != null) {
-                Connecting.requireRunning(now.connection());
+                Connections.requireRunning(now.connection());
               }
               return client.connectAsync(ByteArrayCodec.INSTANCE, target);
             },
@@ -117,14 +120,14 @@ final class SentinelPrimary implements Primary {
   }
 
   @Override
-  public void serve(Link link, Runnable onMoved) {
+  public void attach(Link link, Runnable onMoved) {
     PrimaryCheck check =
         new PrimaryCheck(environment, link, commandNanos, () -> role(link, connection()));
     serial.execute(
         () -> {
           listen(connection(), check);
-          check.lost();
-          check.connected();
+          check.onDisconnected();
+          check.onConnected();
         });
     watch.follow(
         host ->
@@ -136,14 +139,15 @@ final class SentinelPrimary implements Primary {
   }
 
   private static Call<List<byte[]>> role(Link link, StatefulRedisConnection<byte[], byte[]> to) {
-    Call<List<byte[]>> call = Call.of(link.uncounted(), "ROLE");
+    Call<List<byte[]>> call = Call.of(link.untrackedOwner(), "ROLE");
     to.dispatch(call);
     return call;
   }
 
   private CompletionStage<Fixed> requirePrimary(Link link, Fixed next) {
     Call<List<byte[]>> role = role(link, next.connection());
-    later(() -> role.completeExceptionally(new TimeoutException("no answer in time")));
+    afterCommandTimeout(
+        () -> role.completeExceptionally(new TimeoutException("no answer in time")));
     return role.handle(
         (reply, failure) -> {
           // If the ACL forbids ROLE, trust the Sentinels.
@@ -160,12 +164,12 @@ final class SentinelPrimary implements Primary {
   private void moveTo(Fixed next, PrimaryCheck check) {
     StatefulRedisConnection<byte[], byte[]> former = connection();
     listen(next.connection(), check);
-    check.lost();
+    check.onDisconnected();
     current = next;
-    check.confirmed();
+    check.markVerified();
     if (former.isOpen()) {
       // Give the commands in flight time to get their replies.
-      later(() -> retire(former));
+      afterCommandTimeout(() -> retire(former));
     } else {
       retire(former);
     }
@@ -176,12 +180,12 @@ final class SentinelPrimary implements Primary {
         new RedisConnectionStateListener() {
           @Override
           public void onRedisConnected(RedisChannelHandler<?, ?> handler, SocketAddress address) {
-            report(check::connected);
+            report(check::onConnected);
           }
 
           @Override
           public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
-            report(check::lost);
+            report(check::onDisconnected);
           }
 
           private void report(Runnable event) {
@@ -195,7 +199,7 @@ final class SentinelPrimary implements Primary {
         });
   }
 
-  private void later(Runnable task) {
+  private void afterCommandTimeout(Runnable task) {
     try {
       environment.schedule(task, commandNanos);
     } catch (RejectedExecutionException closing) {
@@ -204,8 +208,8 @@ final class SentinelPrimary implements Primary {
   }
 
   private void retire(StatefulRedisConnection<byte[], byte[]> connection) {
-    if (open.remove(connection)) {
-      var unused = Connecting.close(connection);
+    if (openConnections.remove(connection)) {
+      var unused = Connections.close(connection);
     }
   }
 
@@ -214,9 +218,9 @@ final class SentinelPrimary implements Primary {
     closed = true;
     watch.close();
     return CompletableFuture.allOf(
-        List.copyOf(open).stream()
-            .filter(open::remove)
-            .map(Connecting::close)
+        List.copyOf(openConnections).stream()
+            .filter(openConnections::remove)
+            .map(Connections::close)
             .toArray(CompletableFuture[]::new));
   }
 }

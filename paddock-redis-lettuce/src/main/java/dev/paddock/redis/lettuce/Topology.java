@@ -28,27 +28,27 @@ final class Topology {
 
   private final RedisClusterClient client;
   private final Secrets secrets;
-  private final Runnable refreshed;
+  private final Runnable onRefreshed;
   private final TopologyRefresh refresh;
-  private final Disposable changes;
-  private volatile CompletionStage<?> reading = CompletableFuture.completedFuture(null);
+  private final Disposable eventSubscription;
+  private volatile CompletionStage<?> lastRefresh = CompletableFuture.completedFuture(null);
   private volatile boolean closed;
 
   /**
    * Uses the topology of a client that has connected.
    *
-   * @param refreshed runs on a Lettuce thread after each refresh, even a failed one
+   * @param onRefreshed runs on a Lettuce thread after each refresh, even a failed one
    */
   @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   Topology(
-      Environment environment, RedisClusterClient client, Secrets secrets, Runnable refreshed) {
+      Environment environment, RedisClusterClient client, Secrets secrets, Runnable onRefreshed) {
     // Use the executor, because an application's client may resolve names on the calling thread.
     this.refresh = new TopologyRefresh(environment, environment.executor(), this::read);
     this.client = client;
     this.secrets = secrets;
-    this.refreshed = refreshed;
+    this.onRefreshed = onRefreshed;
     // Lettuce also refreshes by itself, but fires this event before it applies the new topology.
-    this.changes =
+    this.eventSubscription =
         client
             .getResources()
             .eventBus()
@@ -91,12 +91,12 @@ final class Topology {
 
   private CompletionStage<?> read() {
     if (closed) {
-      return reading;
+      return lastRefresh;
     }
     CompletionStage<?> started =
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync);
-    reading = started;
+    lastRefresh = started;
     return started.whenComplete(
         (nothing, failed) -> {
           if (failed != null) {
@@ -104,7 +104,7 @@ final class Topology {
                 System.Logger.Level.DEBUG,
                 () -> "the topology of the cluster can't be read: " + secrets.summary(failed));
           }
-          refreshed.run();
+          onRefreshed.run();
         });
   }
 
@@ -139,7 +139,7 @@ final class Topology {
   /** Stops refreshing. The stage completes normally once the last refresh has ended. */
   CompletionStage<Void> close() {
     closed = true;
-    changes.dispose();
-    return reading.handle((nothing, failed) -> null);
+    eventSubscription.dispose();
+    return lastRefresh.handle((nothing, failed) -> null);
   }
 }

@@ -10,7 +10,7 @@
  * subscriptions. {@code OwnedClient} configures the clients that Paddock creates.
  *
  * <p>On a cluster, {@code ClusterTransport} routes commands to a {@code ClusterNode} by the slot
- * map in {@code Topology}, and {@code ClusterHints} manages subscriptions.
+ * map in {@code Topology}, and {@code ClusterSubscriptions} manages subscriptions.
  *
  * <p>{@code ConnectionGuard} closes dead connections, {@code ChannelTracker} keeps the shutdown
  * quiet, and {@code PubSubClasses} loads the pub/sub classes ahead of the first wait.

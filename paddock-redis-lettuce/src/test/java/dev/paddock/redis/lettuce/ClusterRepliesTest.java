@@ -147,7 +147,7 @@ final class ClusterRepliesTest {
     answering(n -> n < 3 ? "-" + error + "\r\n" : DONE);
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(evals).hasValue(4);
-    assertThat(transport.pausing()).isZero();
+    assertThat(transport.backingOff()).isZero();
   }
 
   @ParameterizedTest
@@ -159,7 +159,7 @@ final class ClusterRepliesTest {
     answeringTheImpatient(n -> "-" + error + "\r\n");
     assertThat(failure(eval())).isInstanceOf(RedisReplyException.class).hasMessage(error);
     assertThat(evals.get()).isGreaterThan(1);
-    assertThat(transport.pausing()).isZero();
+    assertThat(transport.backingOff()).isZero();
   }
 
   @ParameterizedTest
@@ -258,16 +258,16 @@ final class ClusterRepliesTest {
           .isInstanceOfSatisfying(
               StoreException.class, e -> assertThat(e.mayHaveHappened()).isFalse());
     }
-    assertThat(node.link().open()).isZero();
+    assertThat(node.link().pendingCount()).isZero();
   }
 
   @Test
   void close_withCommandsThatPause_endsThem() throws Exception {
     answering(n -> "-TRYAGAIN later\r\n");
     CompletableFuture<List<byte[]>> reply = eval();
-    until(() -> transport.pausing() == 1);
+    until(() -> transport.backingOff() == 1);
     transport.close();
     assertThat(failure(reply)).isInstanceOf(StoreException.class).hasMessageContaining("closed");
-    assertThat(transport.pausing()).isZero();
+    assertThat(transport.backingOff()).isZero();
   }
 }

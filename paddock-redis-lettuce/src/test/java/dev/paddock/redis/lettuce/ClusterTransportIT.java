@@ -258,13 +258,13 @@ final class ClusterTransportIT {
     migration.begin();
     migration.move(keys[1]);
     CompletableFuture<List<byte[]>> reply = transport.eval(COUNT, keys, NONE).toCompletableFuture();
-    until(() -> transport.pausing() == 1);
+    until(() -> transport.backingOff() == 1);
     assertThat(reply).isNotDone();
     migration.moveAll();
 
     assertThat(text(get(reply).get(0))).isEqualTo("2");
     migration.finish();
-    assertThat(transport.pausing()).isZero();
+    assertThat(transport.backingOff()).isZero();
   }
 
   @Test
@@ -279,7 +279,7 @@ final class ClusterTransportIT {
     assertThat(failure(transport.eval(COUNT, keys, NONE)))
         .isInstanceOf(RedisReplyException.class)
         .hasMessageStartingWith("TRYAGAIN");
-    assertThat(transport.pausing()).isZero();
+    assertThat(transport.backingOff()).isZero();
     migration.moveAll();
     migration.finish();
     assertThat(count(keys)).isEqualTo("2");
@@ -361,14 +361,14 @@ final class ClusterTransportIT {
     assertThat(get(subscription.ready())).isTrue();
     assertThat(get(second.ready())).isTrue();
     assertThat(shardSubscribers(channel)).isEqualTo(1);
-    assertThat(transport.hints().shards()).isEqualTo(1);
+    assertThat(transport.subscriptions().shards()).isEqualTo(1);
     publish(channel);
     until(() -> hints.get() == 1);
     subscription.close();
     second.close();
 
     until(() -> shardSubscribers(channel) == 0);
-    assertThat(transport.hints().size()).isZero();
+    assertThat(transport.subscriptions().size()).isZero();
   }
 
   @Test

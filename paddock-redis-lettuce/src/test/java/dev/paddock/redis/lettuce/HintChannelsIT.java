@@ -131,7 +131,7 @@ final class HintChannelsIT {
     second.close();
 
     until(() -> subscribers(CHANNEL) == 0);
-    until(() -> transport.hints().size() == 0);
+    until(() -> transport.subscriptions().size() == 0);
     publish();
     assertThat(hints).hasValue(1);
   }
@@ -212,7 +212,7 @@ final class HintChannelsIT {
     server.resume();
 
     assertThat(get(subscription.ready())).isFalse();
-    until(() -> transport.hints().size() == 0);
+    until(() -> transport.subscriptions().size() == 0);
     until(() -> subscribers(CHANNEL) == 0);
   }
 
@@ -242,7 +242,7 @@ final class HintChannelsIT {
     }
     threads.shutdown();
 
-    until(() -> transport.hints().size() == 0);
+    until(() -> transport.subscriptions().size() == 0);
     until(() -> subscribedChannels() == 0);
   }
 
@@ -301,7 +301,7 @@ final class HintChannelsIT {
           proxy.reset();
         }
       }
-      until(() -> another.hints().size() == 0);
+      until(() -> another.subscriptions().size() == 0);
       until(() -> subscribedChannels() == 0);
     } finally {
       another.close();
@@ -333,19 +333,19 @@ final class HintChannelsIT {
     assertThat(get(closed.ready())).isTrue();
     proxy.refuse(true);
     proxy.reset();
-    until(() -> subscribers(CHANNEL) == 0 && !transport.hints().isUp());
+    until(() -> subscribers(CHANNEL) == 0 && !transport.subscriptions().isUp());
     closed.close();
     for (int i = 0; i < 1000; i++) {
       gone.add(transport.subscribe(bytes("gone" + i), message -> {}));
     }
     gone.forEach(HintSubscription::close);
-    until(() -> transport.hints().size() <= 2);
+    until(() -> transport.subscriptions().size() <= 2);
     proxy.heal();
 
     until(() -> subscribers(CHANNEL) == 1);
     until(() -> subscribedChannels() == 1);
     kept.close();
-    until(() -> subscribedChannels() == 0 && transport.hints().size() == 0);
+    until(() -> subscribedChannels() == 0 && transport.subscriptions().size() == 0);
   }
 
   @Test
@@ -373,7 +373,7 @@ final class HintChannelsIT {
     until(() -> subscribers(bytes("late")) == 1);
     second.close();
     first.close();
-    until(() -> transport.hints().size() == 0);
+    until(() -> transport.subscriptions().size() == 0);
   }
 
   @Test
@@ -388,6 +388,6 @@ final class HintChannelsIT {
 
     until(() -> hints.get() == 1);
     subscription.close();
-    until(() -> transport.hints().size() == 0);
+    until(() -> transport.subscriptions().size() == 0);
   }
 }

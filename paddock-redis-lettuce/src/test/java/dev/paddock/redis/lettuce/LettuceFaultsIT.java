@@ -29,7 +29,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
 
   @Override
   protected int pending() {
-    return transport.link().open();
+    return transport.link().pendingCount();
   }
 
   private void beImpatient() {
@@ -50,11 +50,11 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     CompletableFuture<byte[]> read = transport.get(K).toCompletableFuture();
     until(() -> server.console().text("INFO", "commandstats").contains("cmdstat_get:"));
     assertThat(read).isNotDone();
-    assertThat(transport.link().open()).isEqualTo(1);
+    assertThat(transport.link().pendingCount()).isEqualTo(1);
     proxy.healByReset();
 
     assertThat(get(read)).isNull();
-    assertThat(transport.link().open()).isZero();
+    assertThat(transport.link().pendingCount()).isZero();
   }
 
   @Test
@@ -91,7 +91,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     for (CompletableFuture<byte[]> read : reads) {
       assertThat(get(read)).isNull();
     }
-    assertThat(transport.link().open()).isZero();
+    assertThat(transport.link().pendingCount()).isZero();
   }
 
   @Test
@@ -106,12 +106,12 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
               failsUnsent(transport.get(K))
                   // At once, not after a wait: the bridge is over.
                   && transport.get(K).toCompletableFuture().isCompletedExceptionally());
-      int before = transport.link().open();
+      int before = transport.link().pendingCount();
       for (int i = 0; i < 20_000; i++) {
         CompletableFuture<?> failed = transport.eval(INCR, KEY, NONE).toCompletableFuture();
         assertThat(failed).isCompletedExceptionally();
       }
-      assertThat(transport.link().open()).isEqualTo(before);
+      assertThat(transport.link().pendingCount()).isEqualTo(before);
       assertThat(failsUnsent(transport.eval(INCR, KEY, NONE))).isTrue();
     } finally {
       server.restart();
@@ -119,7 +119,7 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
 
     until(() -> works(transport.get(K)));
     assertThat(counter()).isEqualTo("0");
-    assertThat(transport.link().open()).isZero();
+    assertThat(transport.link().pendingCount()).isZero();
   }
 
   private static boolean works(CompletionStage<?> stage) throws Exception {

@@ -343,7 +343,7 @@ final class LettuceOpenIT {
     LettuceTransport transport = open(as("deaf", PASSWORD), environment);
     assertThat(get(transport.subscribe(KEY[0], message -> {}).ready())).isFalse();
     assertThat(get(transport.subscribe(KEY[0], message -> {}).ready())).isFalse();
-    assertThat(transport.hints().size()).isZero();
+    assertThat(transport.subscriptions().size()).isZero();
     assertThat(get(transport.get(KEY[0]))).isNull();
     assertThat(get(transport.eval(bytes("return {'x'}"), KEY, NONE))).hasSize(1);
     transport.close();

@@ -121,7 +121,7 @@ final class LettuceTransportIT {
     assertThat(failure(transport.eval(bytes("this is no Lua"), key, NONE)))
         .isInstanceOf(RedisReplyException.class);
     assertThat(get(transport.get(bytes("missing")))).isNull();
-    assertThat(transport.link().open()).isZero();
+    assertThat(transport.link().pendingCount()).isZero();
     transport.close();
   }
 
@@ -231,7 +231,7 @@ final class LettuceTransportIT {
     server.pause();
     try {
       CompletableFuture<?> under = transport.get(bytes("k")).toCompletableFuture();
-      until(() -> transport.link().open() == 1);
+      until(() -> transport.link().pendingCount() == 1);
       transport.close();
 
       // It was on its way, and the stopped server may yet read it.

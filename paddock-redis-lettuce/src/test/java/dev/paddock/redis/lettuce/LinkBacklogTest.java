@@ -39,12 +39,12 @@ final class LinkBacklogTest {
 
   @Test
   void slowServer_getsEveryCommandInOrder_withinTheWindow() {
-    send(2 * Link.WINDOW);
+    send(2 * Link.MAX_IN_FLIGHT);
     for (int answered = 0; answered < sent.size(); answered++) {
-      assertThat(wired.size() - answered).isBetween(1, Link.WINDOW);
-      link.progressed();
+      assertThat(wired.size() - answered).isBetween(1, Link.MAX_IN_FLIGHT);
+      link.onProgress();
       wired.get(answered).complete();
-      send(answered < Link.WINDOW ? 1 : 0);
+      send(answered < Link.MAX_IN_FLIGHT ? 1 : 0);
       environment.advance(Duration.ofMillis(10));
     }
 
@@ -54,13 +54,13 @@ final class LinkBacklogTest {
 
   @Test
   void silentServer_losesItsBacklogUnsent() {
-    send(Link.WINDOW + 10);
+    send(Link.MAX_IN_FLIGHT + 10);
     environment.advance(TIMEOUT);
     assertThat(sent).noneMatch(Call::isDone);
 
     environment.advance(TIMEOUT);
 
-    assertThat(link.open()).isEqualTo(wired.size()).isEqualTo(Link.WINDOW + 1);
+    assertThat(link.pendingCount()).isEqualTo(wired.size()).isEqualTo(Link.MAX_IN_FLIGHT + 1);
     assertThatThrownBy(sent.get(sent.size() - 1)::join).hasMessageContaining("not sent");
   }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 final class LinkTest {
   private static final Duration BRIDGE = Duration.ofSeconds(1);
-  private static final int OPEN_MAX = 3;
+  private static final int MAX_PENDING = 3;
 
   private final VirtualEnvironment environment = new VirtualEnvironment(1);
   private final List<Call<?>> wired = new ArrayList<>();
@@ -38,7 +38,7 @@ final class LinkTest {
           "h:1",
           RedisUris.secrets(RedisUris.parse("redis://:hunter22@h:1")),
           BRIDGE.toNanos(),
-          OPEN_MAX,
+          MAX_PENDING,
           call -> wire.accept(call),
           readOnly::incrementAndGet);
 
@@ -75,12 +75,12 @@ final class LinkTest {
 
   @Test
   void command_soonAfterTheLoss_isSentAfterTheReconnect() {
-    link.lost();
+    link.onDisconnected();
     Call<byte[]> first = send();
     environment.advance(BRIDGE.minusMillis(1));
     Call<byte[]> second = send();
     assertThat(wired).isEmpty();
-    link.up();
+    link.onConnected();
 
     assertThat(wired).containsExactly(first, second);
     assertThat(first).isNotDone();
@@ -89,18 +89,18 @@ final class LinkTest {
 
   @Test
   void command_atTheEndOfTheBridge_failsUnsent() {
-    link.lost();
+    link.onDisconnected();
     Call<byte[]> call = send();
     environment.advance(BRIDGE);
 
     assertThat(storeFailure(call).mayHaveHappened()).isFalse();
-    link.up();
+    link.onConnected();
     assertThat(wired).isEmpty();
   }
 
   @Test
   void command_longAfterTheLoss_failsAtOnce() {
-    link.lost();
+    link.onDisconnected();
     environment.advance(BRIDGE);
     Call<byte[]> call = send();
 
@@ -111,19 +111,19 @@ final class LinkTest {
 
   @Test
   void handshakeThatFails_duringTheOutage_bridgesNoAgain() {
-    link.lost();
+    link.onDisconnected();
     environment.advance(BRIDGE);
-    link.lost();
+    link.onDisconnected();
 
     assertThat(send()).isCompletedExceptionally();
   }
 
   @Test
   void bridge_afterAReconnect_isOfFullLength() {
-    link.lost();
+    link.onDisconnected();
     environment.advance(BRIDGE.dividedBy(2));
-    link.up();
-    link.lost();
+    link.onConnected();
+    link.onDisconnected();
     environment.advance(BRIDGE.dividedBy(2).plusMillis(1));
     Call<byte[]> call = send();
 
@@ -134,20 +134,20 @@ final class LinkTest {
 
   @Test
   void link_afterAnOutage_isUpAgain() {
-    link.lost();
+    link.onDisconnected();
     environment.advance(BRIDGE.multipliedBy(100));
-    link.up();
+    link.onConnected();
 
     assertThat(wired).containsExactly(send());
   }
 
   @Test
   void link_closed_failsWaitingAndLaterCommands_forGood() {
-    link.lost();
+    link.onDisconnected();
     Call<byte[]> waiting = send();
     link.close();
     Call<byte[]> later = send();
-    link.up();
+    link.onConnected();
     Call<byte[]> last = send();
 
     assertThat(List.of(waiting, later, last))
@@ -160,16 +160,16 @@ final class LinkTest {
   void commands_withoutReply_areBounded_whereverTheyAre() {
     Call<byte[]> first = send();
     Call<byte[]> second = send();
-    link.lost();
+    link.onDisconnected();
     Call<byte[]> third = send();
     Call<byte[]> tooMany = send();
 
     assertThat(storeFailure(tooMany).mayHaveHappened()).isFalse();
     assertThat(storeFailure(tooMany)).hasMessageContaining("3 commands");
-    assertThat(link.open()).isEqualTo(3);
+    assertThat(link.pendingCount()).isEqualTo(3);
     assertThat(List.of(first, second, third)).noneMatch(Call::isDone);
     first.complete();
-    assertThat(link.open()).isEqualTo(2);
+    assertThat(link.pendingCount()).isEqualTo(2);
     assertThat(send()).isNotDone();
   }
 
@@ -183,7 +183,7 @@ final class LinkTest {
     send().cancel(true);
     send().completeExceptionally(new RedisException("lost"));
 
-    assertThat(link.open()).isZero();
+    assertThat(link.pendingCount()).isZero();
   }
 
   @Test
@@ -272,7 +272,7 @@ final class LinkTest {
         };
 
     assertThat(storeFailure(send()).mayHaveHappened()).isFalse();
-    assertThat(link.open()).isZero();
+    assertThat(link.pendingCount()).isZero();
   }
 
   @Test
@@ -288,9 +288,9 @@ final class LinkTest {
   @Test
   void node_isTheSameUntilTheNextConnect() {
     Object before = link.node();
-    link.lost();
+    link.onDisconnected();
     assertThat(link.node()).isEqualTo(before);
-    link.up();
+    link.onConnected();
 
     assertThat(link.node()).isNotEqualTo(before).isEqualTo(link.node());
   }

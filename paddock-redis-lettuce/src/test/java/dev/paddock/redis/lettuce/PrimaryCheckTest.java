@@ -62,8 +62,8 @@ final class PrimaryCheckTest {
   }
 
   private static void begin(PrimaryCheck check) {
-    check.lost();
-    check.connected();
+    check.onDisconnected();
+    check.onConnected();
   }
 
   private void answer(List<byte[]> role) {
@@ -89,8 +89,8 @@ final class PrimaryCheckTest {
     environment.advance(Duration.ofMillis(250));
     answer(REPLICA);
     assertThat(wired).isEmpty();
-    check.lost();
-    check.confirmed();
+    check.onDisconnected();
+    check.markVerified();
     environment.advance(Duration.ofMinutes(1));
 
     assertThat(wired).hasSize(1);
@@ -102,8 +102,8 @@ final class PrimaryCheckTest {
     begin(check);
     answer(PRIMARY);
     Object node = link.node();
-    check.lost();
-    check.connected();
+    check.onDisconnected();
+    check.onConnected();
     assertThat(link.node()).isEqualTo(node);
     answer(PRIMARY);
 
@@ -162,8 +162,8 @@ final class PrimaryCheckTest {
   @Test
   void answerOfAFormerConnection_isIgnored() {
     begin(check);
-    check.lost();
-    check.connected();
+    check.onDisconnected();
+    check.onConnected();
     asked.get(0).complete(REPLICA);
     asked.get(1).complete(PRIMARY);
     environment.advance(Duration.ofMinutes(1));
@@ -176,7 +176,7 @@ final class PrimaryCheckTest {
   @Test
   void replicaThatSentinelsInsistOn_isUsedAsOne() {
     begin(check);
-    for (int i = 1; i <= PrimaryCheck.REPLICAS_MAX; i++) {
+    for (int i = 1; i <= PrimaryCheck.MAX_RETRIES; i++) {
       answer(REPLICA);
       assertThat(link.isUp()).isFalse();
       environment.advance(Duration.ofMillis(250));

@@ -226,7 +226,7 @@ final class RedisUrisTest {
             .withSsl(true)
             .build();
     uri.getSentinels().get(1).setSsl(false);
-    RedisURI copy = RedisUris.copy(RedisUris.checked(uri), Duration.ofMillis(1234));
+    RedisURI copy = RedisUris.copy(RedisUris.validatedCopy(uri), Duration.ofMillis(1234));
     uri.getSentinels().get(0).setHost("elsewhere");
     uri.getSentinels().remove(1);
 
@@ -271,15 +271,15 @@ final class RedisUrisTest {
   void step_ofConnecting_isAShareOfTheWhole() {
     Duration whole = Duration.ofSeconds(10);
 
-    assertThat(RedisUris.step(RedisUris.parse("redis://h"), whole)).isEqualTo(whole);
-    assertThat(RedisUris.step(RedisUris.parse("redis-sentinel://a,b,c#m"), whole))
+    assertThat(RedisUris.stepTimeout(RedisUris.parse("redis://h"), whole)).isEqualTo(whole);
+    assertThat(RedisUris.stepTimeout(RedisUris.parse("redis-sentinel://a,b,c#m"), whole))
         .isEqualTo(Duration.ofMillis(2500));
   }
 
   @Test
   void redisUri_changedLater_changesNothing() {
     RedisURI uri = RedisURI.create("localhost", 6379);
-    RedisURI taken = RedisUris.checked(uri);
+    RedisURI taken = RedisUris.validatedCopy(uri);
     uri.setDatabase(5);
     uri.setHost("elsewhere");
 

@@ -176,18 +176,18 @@ final class ReplicaReadsIT {
     environment.schedule(sent::join, 0);
     try {
       List<CompletableFuture<byte[]>> reads = new ArrayList<>();
-      for (int i = 0; i < ReplicaReads.OPEN_MAX + 500; i++) {
+      for (int i = 0; i < ReplicaReads.MAX_PENDING + 500; i++) {
         reads.add(transport.get(K).toCompletableFuture());
       }
       sent.complete(true);
-      assertThat(transport.openReads()).isEqualTo(ReplicaReads.OPEN_MAX);
+      assertThat(transport.pendingReplicaReads()).isEqualTo(ReplicaReads.MAX_PENDING);
       for (CompletableFuture<byte[]> read : reads) {
         assertThat(text(get(read))).isEqualTo("v");
       }
     } finally {
       replica().resume();
     }
-    until(() -> transport.openReads() == 0);
+    until(() -> transport.pendingReplicaReads() == 0);
     transport.close();
   }
 

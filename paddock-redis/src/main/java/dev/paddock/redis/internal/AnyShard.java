@@ -27,7 +27,7 @@ public final class AnyShard {
   public static final List<String> KEYS =
       List.of("pdk:probe:{1bz}", "pdk:probe:{hia}", "pdk:probe:{fjl}");
 
-  private static final long PATIENCE_NANOS = 250_000_000;
+  private static final long HEDGE_DELAY_NANOS = 250_000_000;
 
   private final List<String> keys;
   private final ObjLongConsumer<Runnable> timer;
@@ -48,9 +48,9 @@ public final class AnyShard {
    * Returns the first reply, even an error reply. If no shard replies, returns the last failure.
    */
   public <T> CompletionStage<T> ask(Function<byte[], CompletionStage<T>> command) {
-    Question<T> question = new Question<>(command);
-    question.askNext();
-    return question.answer;
+    Request<T> request = new Request<>(command);
+    request.askNext();
+    return request.answer;
   }
 
   private static boolean isRefusal(Throwable error) {
@@ -58,23 +58,23 @@ public final class AnyShard {
         && ClusterReply.of(reply).kind() == ClusterReply.Kind.OTHER;
   }
 
-  private final class Question<T> {
+  private final class Request<T> {
     final CompletableFuture<T> answer = new CompletableFuture<>();
     private final Function<byte[], CompletionStage<T>> command;
     private final int first = lastAnswered;
     private final AtomicInteger asked = new AtomicInteger();
     private final AtomicInteger failed = new AtomicInteger();
 
-    Question(Function<byte[], CompletionStage<T>> command) {
+    Request(Function<byte[], CompletionStage<T>> command) {
       this.command = command;
     }
 
     void askNext() {
-      int turn = asked.getAndIncrement();
-      if (turn >= keys.size() || answer.isDone()) {
+      int attempt = asked.getAndIncrement();
+      if (attempt >= keys.size() || answer.isDone()) {
         return;
       }
-      int shard = (first + turn) % keys.size();
+      int shard = (first + attempt) % keys.size();
       try {
         command
             .apply(keys.get(shard).getBytes(US_ASCII))
@@ -87,8 +87,8 @@ public final class AnyShard {
                     onFailure(Completions.unwrapAll(error));
                   }
                 });
-        if (turn + 1 < keys.size() && !answer.isDone()) {
-          timer.accept(this::askNext, PATIENCE_NANOS);
+        if (attempt + 1 < keys.size() && !answer.isDone()) {
+          timer.accept(this::askNext, HEDGE_DELAY_NANOS);
         }
       } catch (RuntimeException e) {
         answer.completeExceptionally(e);

@@ -22,9 +22,9 @@ public record ClusterReply(Kind kind, String host, int port) {
     /** The slot is migrating, and these keys are already on the other node. */
     ASK,
     /** The slot is migrating, and the keys are split between the two nodes. */
-    LATER,
+    TRY_AGAIN,
     /** The slot has no primary, or this node was demoted or cannot reach the others. */
-    MASTER_CHANGES,
+    FAILOVER,
     /** An error that is unrelated to routing. */
     OTHER
   }
@@ -53,12 +53,12 @@ public record ClusterReply(Kind kind, String host, int port) {
 
   private static Kind kind(String text) {
     if (text.startsWith("TRYAGAIN")) {
-      return Kind.LATER;
+      return Kind.TRY_AGAIN;
     }
     boolean changes =
         text.startsWith("CLUSTERDOWN")
             || text.startsWith("MASTERDOWN")
             || READ_ONLY.matcher(text).find();
-    return changes && !PARTIAL.matcher(text).find() ? Kind.MASTER_CHANGES : Kind.OTHER;
+    return changes && !PARTIAL.matcher(text).find() ? Kind.FAILOVER : Kind.OTHER;
   }
 }

@@ -35,7 +35,7 @@ public final class OpenFailures {
 
   private final String server;
   private final int database;
-  private final boolean speaksTls;
+  private final boolean usesTls;
   private final Secrets secrets;
   private final StoreOptions options;
   private final ClientErrors client;
@@ -49,7 +49,7 @@ public final class OpenFailures {
       ClientErrors client) {
     this.server = server;
     this.database = database;
-    this.speaksTls = tls;
+    this.usesTls = tls;
     this.secrets = secrets;
     this.options = options;
     this.client = client;
@@ -113,10 +113,10 @@ public final class OpenFailures {
       }
     }
 
-    if (chain.stream().anyMatch(each -> says(each, "Cannot provide redisAddress"))) {
+    if (chain.stream().anyMatch(each -> messageContains(each, "Cannot provide redisAddress"))) {
       return NO_PRIMARY;
     }
-    return chain.stream().anyMatch(each -> says(each, "Redis Sentinel"))
+    return chain.stream().anyMatch(each -> messageContains(each, "Redis Sentinel"))
         ? sentinelReason(chain)
         : serverReason(chain);
   }
@@ -141,7 +141,7 @@ public final class OpenFailures {
         .orElse(null);
   }
 
-  private static boolean says(Throwable thrown, String words) {
+  private static boolean messageContains(Throwable thrown, String words) {
     return thrown.getMessage() != null && thrown.getMessage().contains(words);
   }
 
@@ -163,7 +163,7 @@ public final class OpenFailures {
       return "no answer within the connectTimeout of "
           + options.connectTimeout().toMillis()
           + " ms: check that the server runs"
-          + (speaksTls ? ", that its port speaks TLS, as rediss:// says," : "")
+          + (usesTls ? ", that its port speaks TLS, as rediss:// says," : "")
           + " and that no firewall is in between";
     }
     if (Causes.first(chain, ConnectException.class) != null) {
@@ -182,10 +182,10 @@ public final class OpenFailures {
     return Causes.of(failed).stream()
         .anyMatch(
             each ->
-                says(each, "closed prematurely")
+                messageContains(each, "closed prematurely")
                     // Lettuce reports this if the connection closed before the handshake began.
-                    || says(each, "RedisHandshakeHandler not registered")
-                    || says(each, "Unexpected end of stream"));
+                    || messageContains(each, "RedisHandshakeHandler not registered")
+                    || messageContains(each, "Unexpected end of stream"));
   }
 
   /** Describes why a store that is already open could not open another connection. */

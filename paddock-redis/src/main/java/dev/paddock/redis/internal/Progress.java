@@ -27,7 +27,7 @@ public final class Progress {
   private final long timeoutNanos;
   private final IntSupplier pending;
   private final AtomicLong bulkBytes = new AtomicLong();
-  private volatile long sinceNanos;
+  private volatile long lastProgressNanos;
   private volatile int lastValueBytes;
 
   /** Creates a tracker. {@code pending} supplies the number of commands that await a reply. */
@@ -35,12 +35,12 @@ public final class Progress {
     this.environment = environment;
     this.timeoutNanos = timeoutNanos;
     this.pending = pending;
-    this.sinceNanos = environment.nanoTime();
+    this.lastProgressNanos = environment.nanoTime();
   }
 
   /** Records that bytes have arrived. */
   public void advanced() {
-    sinceNanos = environment.nanoTime();
+    lastProgressNanos = environment.nanoTime();
   }
 
   /** Records a reply, whose size predicts that of the pending ones. */
@@ -73,6 +73,6 @@ public final class Progress {
   public long silentNanos() {
     long excused = extraTimeouts() * timeoutNanos;
     long now = environment.nanoTime();
-    return Math.max(0, now - sinceNanos - excused);
+    return Math.max(0, now - lastProgressNanos - excused);
   }
 }

@@ -140,8 +140,8 @@ public final class Router<N> {
   }
 
   private <T extends @Nullable Object> CompletionStage<T> start(
-      int slot, Command<N, T> command, boolean divisible) {
-    Attempt<T> attempt = new Attempt<>(slot, command, divisible);
+      int slot, Command<N, T> command, boolean splittable) {
+    Attempt<T> attempt = new Attempt<>(slot, command, splittable);
     attempt.route();
     return attempt.result;
   }
@@ -195,7 +195,7 @@ public final class Router<N> {
       return false;
     }
     ClusterReply.Kind kind = ClusterReply.of(reply).kind();
-    return kind == ClusterReply.Kind.ASK || kind == ClusterReply.Kind.LATER;
+    return kind == ClusterReply.Kind.ASK || kind == ClusterReply.Kind.TRY_AGAIN;
   }
 
   /** Returns how many commands are waiting for their next try. */
@@ -214,16 +214,16 @@ public final class Router<N> {
     final CompletableFuture<T> result = new CompletableFuture<>();
     private final int slot;
     private final Command<N, T> command;
-    private final boolean divisible;
+    private final boolean splittable;
     private @Nullable Long deadline;
     private @Nullable StoreException unknownOutcome;
     private int hops;
     private long backoffNanos = MIN_BACKOFF_NANOS;
 
-    Attempt(int slot, Command<N, T> command, boolean divisible) {
+    Attempt(int slot, Command<N, T> command, boolean splittable) {
       this.slot = slot;
       this.command = command;
-      this.divisible = divisible;
+      this.splittable = splittable;
     }
 
     void route() {
@@ -245,15 +245,15 @@ public final class Router<N> {
                 if (error == null) {
                   result.complete(value);
                 } else if (error instanceof RedisReplyException reply) {
-                  refused(server, mode, reply);
+                  onErrorReply(server, mode, reply);
                 } else {
-                  unanswered(server, error);
+                  onNoReply(server, error);
                 }
               });
     }
 
-    private void refused(N server, Mode mode, RedisReplyException error) {
-      if (divisible && isMigrating(error)) {
+    private void onErrorReply(N server, Mode mode, RedisReplyException error) {
+      if (splittable && isMigrating(error)) {
         result.completeExceptionally(error);
         return;
       }
@@ -264,7 +264,7 @@ public final class Router<N> {
           follow(server, reply, Mode.PLAIN, error);
         }
         case ASK -> follow(server, reply, Mode.ASKING, error);
-        case LATER -> {
+        case TRY_AGAIN -> {
           // Before version 7, one of the keys may still be on the old primary.
           if (mode == Mode.ASKING && servers.isVersion7()) {
             send(server, Mode.ASKING_ONE_KEY);
@@ -272,7 +272,7 @@ public final class Router<N> {
             backOff(error);
           }
         }
-        case MASTER_CHANGES -> {
+        case FAILOVER -> {
           servers.refresh();
           if (servers.isCluster()) {
             backOff(error);
@@ -298,7 +298,7 @@ public final class Router<N> {
       }
     }
 
-    private void unanswered(N server, Throwable error) {
+    private void onNoReply(N server, Throwable error) {
       servers.refresh();
       if (error instanceof StoreException lost && lost.mayHaveHappened()) {
         unknownOutcome = lost;

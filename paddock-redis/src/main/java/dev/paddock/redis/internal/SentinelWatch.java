@@ -39,7 +39,7 @@ public final class SentinelWatch {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** How long the last answer of a failing Sentinel counts, so that the others can catch up. */
-  private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long ANSWER_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** A client's connection to one Sentinel. No method blocks or throws. */
   public interface Sentinel {
@@ -65,13 +65,13 @@ public final class SentinelWatch {
   private final List<Poller> pollers;
   private final Serial serial =
       new Serial(thrown -> log.log(Level.ERROR, "Watching the Sentinels failed", thrown));
-  private final CompletableFuture<Host> first = new CompletableFuture<>();
+  private final CompletableFuture<Host> firstPrimary = new CompletableFuture<>();
   private volatile boolean closed;
 
   // Only serialized tasks access these fields and those of the pollers.
   private @Nullable Function<Host, CompletionStage<?>> move;
   private @Nullable Host current;
-  private @Nullable Host refused;
+  private @Nullable Host failedTarget;
   private boolean moving;
   private long changes;
 
@@ -92,7 +92,7 @@ public final class SentinelWatch {
   /** Starts polling, and returns the primary to connect to. Fails if no Sentinel names one. */
   public CompletableFuture<Host> start() {
     serial.execute(() -> pollers.forEach(Poller::poll));
-    return first;
+    return firstPrimary;
   }
 
   /**
@@ -108,11 +108,11 @@ public final class SentinelWatch {
   /** Stops polling and closes the connections. */
   public void close() {
     closed = true;
-    first.cancel(false);
+    firstPrimary.cancel(false);
     pollers.forEach(each -> each.sentinel.close());
   }
 
-  private @Nullable Host named() {
+  private @Nullable Host reportedPrimary() {
     return pollers.stream()
         .filter(each -> !each.givenUp)
         .map(each -> each.answer)
@@ -122,32 +122,32 @@ public final class SentinelWatch {
         .orElse(null);
   }
 
-  private void open() {
-    if (first.isDone()) {
+  private void completeStart() {
+    if (firstPrimary.isDone()) {
       return;
     }
-    current = named();
+    current = reportedPrimary();
     List<Throwable> errors =
         pollers.stream().map(each -> each.failure).filter(Objects::nonNull).toList();
     if (current != null) {
-      first.complete(current);
+      firstPrimary.complete(current);
     } else if (errors.size() < pollers.size()) {
-      first.completeExceptionally(failures.noPrimary());
+      firstPrimary.completeExceptionally(failures.noPrimary());
     } else {
-      first.completeExceptionally(failures.noSentinel(errors));
+      firstPrimary.completeExceptionally(failures.noSentinel(errors));
     }
   }
 
   private void moveIfNeeded() {
-    Host next = named();
+    Host next = reportedPrimary();
     if (move == null || moving || next == null || next.equals(current)) {
       return;
     }
     moving = true;
-    move.apply(next).whenComplete((done, failure) -> run(() -> moved(next, failure)));
+    move.apply(next).whenComplete((done, failure) -> run(() -> onMoveResult(next, failure)));
   }
 
-  private void moved(Host next, @Nullable Throwable failure) {
+  private void onMoveResult(Host next, @Nullable Throwable failure) {
     String news =
         "The Sentinels name "
             + RedisUriText.address(next.name(), next.port())
@@ -156,17 +156,17 @@ public final class SentinelWatch {
     if (failure == null) {
       log.log(Level.INFO, news + ", and Paddock has moved there");
       current = next;
-      refused = null;
+      failedTarget = null;
       moving = false;
       return;
     }
     log.log(
-        next.equals(refused) ? Level.DEBUG : Level.WARNING,
+        next.equals(failedTarget) ? Level.DEBUG : Level.WARNING,
         news
             + ", but Paddock can't move there yet: "
             + OpenFailures.connectFailure(failure, secrets));
-    refused = next;
-    later(() -> moving = false, POLL_NANOS);
+    failedTarget = next;
+    runLater(() -> moving = false, POLL_NANOS);
   }
 
   private void run(Runnable task) {
@@ -178,7 +178,7 @@ public final class SentinelWatch {
         });
   }
 
-  private void later(Runnable task, long nanos) {
+  private void runLater(Runnable task, long nanos) {
     try {
       environment.schedule(() -> run(task), nanos);
     } catch (RejectedExecutionException closing) {
@@ -208,7 +208,7 @@ public final class SentinelWatch {
   /** Polls one Sentinel independently, so that a hung Sentinel does not delay the others. */
   private final class Poller {
     final Sentinel sentinel;
-    boolean heardOf;
+    boolean polledOnce;
     @Nullable Answer answer;
     @Nullable Throwable failure;
     boolean failing;
@@ -225,7 +225,7 @@ public final class SentinelWatch {
       sentinel
           .ask("GET-MASTER-ADDR-BY-NAME", name)
           .thenCompose(reply -> withEpoch(address(reply), known))
-          .whenComplete((said, failed) -> run(() -> polled(said, failed)));
+          .whenComplete((reported, failed) -> run(() -> onPollResult(reported, failed)));
     }
 
     /** Reads the epoch with SENTINEL MASTER. That reply's address is stale during a failover. */
@@ -244,30 +244,30 @@ public final class SentinelWatch {
           .thenApply(fields -> new Answer(primary, epoch(fields), 0));
     }
 
-    private void polled(@Nullable Answer said, @Nullable Throwable failed) {
-      heardOf = true;
+    private void onPollResult(@Nullable Answer reported, @Nullable Throwable failed) {
+      polledOnce = true;
       failure = failed == null ? null : Completions.unwrap(failed);
-      if (said == null) {
-        namedNone();
+      if (reported == null) {
+        recordFailure();
       } else {
-        take(said);
+        recordAnswer(reported);
       }
-      later(this::poll, failing ? RETRY_NANOS : POLL_NANOS);
-      if (first.isDone()) {
+      runLater(this::poll, failing ? RETRY_NANOS : POLL_NANOS);
+      if (firstPrimary.isDone()) {
         moveIfNeeded();
-      } else if (pollers.stream().allMatch(each -> each.heardOf)) {
-        open();
-      } else if (said != null) {
-        later(SentinelWatch.this::open, POLL_NANOS);
+      } else if (pollers.stream().allMatch(each -> each.polledOnce)) {
+        completeStart();
+      } else if (reported != null) {
+        runLater(SentinelWatch.this::completeStart, POLL_NANOS);
       }
     }
 
-    private void take(Answer said) {
+    private void recordAnswer(Answer reported) {
       long change = 0;
       if (answer != null) {
-        change = answer.primary().equals(said.primary()) ? answer.change() : ++changes;
+        change = answer.primary().equals(reported.primary()) ? answer.change() : ++changes;
       }
-      answer = new Answer(said.primary(), said.epoch(), change);
+      answer = new Answer(reported.primary(), reported.epoch(), change);
       if (givenUp) {
         log.log(Level.INFO, "The Sentinel at " + sentinel.address() + " answers again");
       }
@@ -275,12 +275,12 @@ public final class SentinelWatch {
       givenUp = false;
     }
 
-    private void namedNone() {
+    private void recordFailure() {
       long now = environment.nanoTime();
       if (!failing) {
         failing = true;
         failingSince = now;
-      } else if (!givenUp && now - failingSince >= MEMORY_NANOS) {
+      } else if (!givenUp && now - failingSince >= ANSWER_TTL_NANOS) {
         givenUp = true;
         log.log(
             Level.WARNING,

@@ -34,98 +34,99 @@ public final class SlotSubscriptions<N> {
   }
 
   private final Environment environment;
-  private final long readyNanos;
+  private final long confirmTimeoutNanos;
   private final Router.Servers<N> servers;
   private final Subscriber<N> subscriber;
-  private final Set<Wait> waits = ConcurrentHashMap.newKeySet();
+  private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
 
   public SlotSubscriptions(
       Environment environment,
-      long readyNanos,
+      long confirmTimeoutNanos,
       Router.Servers<N> servers,
       Subscriber<N> subscriber) {
     this.environment = environment;
-    this.readyNanos = readyNanos;
+    this.confirmTimeoutNanos = confirmTimeoutNanos;
     this.servers = servers;
     this.subscriber = subscriber;
   }
 
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    Wait wait = new Wait(channel.clone(), onMessage);
-    waits.add(wait);
+    Subscription subscription = new Subscription(channel.clone(), onMessage);
+    subscriptions.add(subscription);
     if (closed) {
-      wait.close();
+      subscription.close();
     }
-    wait.join();
-    wait.expectReady();
-    return wait;
+    subscription.trySubscribe();
+    subscription.startReadyTimeout();
+    return subscription;
   }
 
   /** Moves subscriptions to the current primaries of their slots. */
   public void topologyChanged() {
-    waits.forEach(Wait::follow);
+    subscriptions.forEach(Subscription::followPrimary);
   }
 
   public int size() {
-    return waits.size();
+    return subscriptions.size();
   }
 
   public void close() {
     closed = true;
-    waits.forEach(Wait::close);
+    subscriptions.forEach(Subscription::close);
   }
 
   /** One subscription, on whichever server has its channel. */
-  private final class Wait implements HintSubscription {
+  private final class Subscription implements HintSubscription {
     private final byte[] channel;
     private final int slot;
     private final Consumer<byte[]> onMessage;
     private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    private final ShortLock own = new ShortLock();
+    private final ShortLock lock = new ShortLock();
 
     // Guarded by the lock.
-    private long joins;
-    private @Nullable N at;
+    private long attempts;
+    private @Nullable N server;
     private @Nullable HintSubscription current;
-    private boolean over;
+    private boolean ended;
     private long pauseNanos = PAUSE_MIN_NANOS;
 
-    Wait(byte[] channel, Consumer<byte[]> onMessage) {
+    Subscription(byte[] channel, Consumer<byte[]> onMessage) {
       this.channel = channel;
       this.slot = servers.slotOf(channel);
       this.onMessage = onMessage;
     }
 
-    void expectReady() {
+    void startReadyTimeout() {
       if (!ready.isDone()) {
-        Environment.Timer timer = environment.schedule(() -> ready.complete(false), readyNanos);
+        Environment.Timer timer =
+            environment.schedule(() -> ready.complete(false), confirmTimeoutNanos);
         CompletableFuture<?> unused = ready.whenComplete((known, never) -> timer.cancel());
       }
     }
 
-    void join() {
-      N master = servers.primary(slot);
-      long join;
-      own.lock();
+    void trySubscribe() {
+      N primary = servers.primary(slot);
+      long attempt;
+      lock.lock();
       try {
-        if (over) {
+        if (ended) {
           return;
         }
-        join = ++joins;
-        at = master;
+        attempt = ++attempts;
+        server = primary;
         current = null;
       } finally {
-        own.unlock();
+        lock.unlock();
       }
-      if (master == null) {
+      if (primary == null) {
         servers.refresh();
-        joinLater(join);
+        retryLater(attempt);
         return;
       }
-      HintSubscription joined =
+      HintSubscription started =
           subscriber.subscribe(
-              master,
+              primary,
               channel,
               new ChannelListener() {
                 @Override
@@ -135,78 +136,78 @@ public final class SlotSubscriptions<N> {
 
                 @Override
                 public void lost(boolean refused) {
-                  left(join, refused);
+                  onLost(attempt, refused);
                 }
               });
       boolean late;
-      own.lock();
+      lock.lock();
       try {
-        late = over || join != joins;
+        late = ended || attempt != attempts;
         if (!late) {
-          current = joined;
+          current = started;
         }
       } finally {
-        own.unlock();
+        lock.unlock();
       }
       if (late) {
-        joined.close();
+        started.close();
         return;
       }
-      joined.ready().whenComplete((yes, never) -> joined(join, Boolean.TRUE.equals(yes)));
+      started.ready().whenComplete((yes, never) -> onConfirmed(attempt, Boolean.TRUE.equals(yes)));
     }
 
-    private void joined(long join, boolean yes) {
+    private void onConfirmed(long attempt, boolean yes) {
       if (!yes) {
         return;
       }
-      own.lock();
+      lock.lock();
       try {
-        if (over || join != joins) {
+        if (ended || attempt != attempts) {
           return;
         }
         pauseNanos = PAUSE_MIN_NANOS;
       } finally {
-        own.unlock();
+        lock.unlock();
       }
       if (!ready.complete(true)) {
         onMessage.accept(NOTHING);
       }
     }
 
-    private void left(long join, boolean refused) {
-      own.lock();
+    private void onLost(long attempt, boolean refused) {
+      lock.lock();
       try {
-        if (over || join != joins) {
+        if (ended || attempt != attempts) {
           return;
         }
         current = null;
-        over = refused;
+        ended = refused;
       } finally {
-        own.unlock();
+        lock.unlock();
       }
       if (refused) {
-        waits.remove(this);
+        subscriptions.remove(this);
         ready.complete(false);
       } else {
         servers.refresh();
-        joinLater(join);
+        retryLater(attempt);
       }
     }
 
-    private void joinLater(long join) {
+    private void retryLater(long attempt) {
       long pause;
-      own.lock();
+      lock.lock();
       try {
         pause = pauseNanos;
         pauseNanos = Math.min(2 * pauseNanos, PAUSE_MAX_NANOS);
       } finally {
-        own.unlock();
+        lock.unlock();
       }
       try {
         environment.schedule(
             () -> {
-              if (isLast(join)) {
-                join();
+              if (isCurrent(attempt)) {
+                trySubscribe();
               }
             },
             pause);
@@ -216,35 +217,35 @@ public final class SlotSubscriptions<N> {
       }
     }
 
-    private boolean isLast(long join) {
-      own.lock();
+    private boolean isCurrent(long attempt) {
+      lock.lock();
       try {
-        return !over && join == joins;
+        return !ended && attempt == attempts;
       } finally {
-        own.unlock();
+        lock.unlock();
       }
     }
 
     /** Resubscribes if the slot has a new primary. */
-    void follow() {
-      N master = servers.primary(slot);
-      if (master == null) {
+    void followPrimary() {
+      N primary = servers.primary(slot);
+      if (primary == null) {
         return;
       }
       HintSubscription before;
-      own.lock();
+      lock.lock();
       try {
-        if (over || current == null || master.equals(at)) {
+        if (ended || current == null || primary.equals(server)) {
           return;
         }
         before = current;
         current = null;
-        joins++;
+        attempts++;
       } finally {
-        own.unlock();
+        lock.unlock();
       }
       before.close();
-      join();
+      trySubscribe();
     }
 
     @Override
@@ -255,15 +256,15 @@ public final class SlotSubscriptions<N> {
     @Override
     public void close() {
       HintSubscription last;
-      own.lock();
+      lock.lock();
       try {
-        over = true;
+        ended = true;
         last = current;
         current = null;
       } finally {
-        own.unlock();
+        lock.unlock();
       }
-      waits.remove(this);
+      subscriptions.remove(this);
       if (last != null) {
         last.close();
       }

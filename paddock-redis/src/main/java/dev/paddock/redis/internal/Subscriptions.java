@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Subscriptions {
   /*
-   * A topic is a channel that has listeners or is still subscribed on the server. settle() compares
-   * the wanted state with the confirmed one, and keeps at most one command per topic in flight. So
-   * threads need not order their commands, and the latest wanted state wins.
+   * A topic is a channel that has listeners or is still subscribed on the server. reconcile()
+   * compares the wanted state with the confirmed one, and keeps at most one command per topic in
+   * flight. So threads need not order their commands, and the latest wanted state wins.
    *
    * A lost connection is replaced after a backoff, which only a long-lived connection resets. The
    * new connection subscribes to every channel again. A listener whose ready() completed before the
@@ -37,7 +37,7 @@ public final class Subscriptions {
   private static final byte[] NOTHING = {};
   private static final long BACKOFF_MIN_NANOS = 20_000_000;
   private static final long BACKOFF_MAX_NANOS = 1_000_000_000;
-  private static final long LASTING_NANOS = 5_000_000_000L;
+  private static final long STABLE_CONNECTION_NANOS = 5_000_000_000L;
 
   private enum State {
     UNSUBSCRIBED,
@@ -49,7 +49,7 @@ public final class Subscriptions {
   }
 
   private final Environment environment;
-  private final long readyNanos;
+  private final long confirmTimeoutNanos;
   private final SubscriptionLog log;
   private final PubSubConnection.Connector connector;
 
@@ -61,21 +61,21 @@ public final class Subscriptions {
   private boolean backingOff;
   private long backoffNanos = BACKOFF_MIN_NANOS;
   private boolean unreachable;
-  private int fruitless;
+  private int consecutiveFailures;
   private boolean closed;
 
   /**
    * Creates an instance without connecting.
    *
-   * @param readyNanos how long {@code ready()} waits for the server's confirmation
+   * @param confirmTimeoutNanos how long {@code ready()} waits for the server's confirmation
    */
   public Subscriptions(
       Environment environment,
-      long readyNanos,
+      long confirmTimeoutNanos,
       SubscriptionLog log,
       PubSubConnection.Connector connector) {
     this.environment = environment;
-    this.readyNanos = readyNanos;
+    this.confirmTimeoutNanos = confirmTimeoutNanos;
     this.log = log;
     this.connector = connector;
   }
@@ -96,9 +96,10 @@ public final class Subscriptions {
       subscription.ready.complete(false);
     }
     connect();
-    settle(subscription.topic);
+    reconcile(subscription.topic);
     if (!subscription.ready.isDone()) {
-      Environment.Timer timer = schedule(() -> subscription.ready.complete(false), readyNanos);
+      Environment.Timer timer =
+          schedule(() -> subscription.ready.complete(false), confirmTimeoutNanos);
       if (timer == null) {
         subscription.ready.complete(false);
       } else {
@@ -137,7 +138,7 @@ public final class Subscriptions {
   }
 
   /** Sends what is needed to bring a topic to the wanted state. */
-  private void settle(Topic topic) {
+  private void reconcile(Topic topic) {
     PubSubConnection connection = null;
     List<Subscription> confirmed = List.of();
     boolean wanted;
@@ -167,7 +168,7 @@ public final class Subscriptions {
         topic.state = State.UNSUBSCRIBED;
       }
     }
-    settle(topic);
+    reconcile(topic);
   }
 
   /** Forgets a topic and returns its listeners. Called under the lock. */
@@ -264,7 +265,7 @@ public final class Subscriptions {
         removed = topic.listeners.remove(this);
       }
       if (removed) {
-        settle(topic);
+        reconcile(topic);
       }
       ready.complete(false);
     }
@@ -307,7 +308,7 @@ public final class Subscriptions {
       } else if (replace) {
         failed(null);
       } else {
-        topics.values().forEach(Subscriptions.this::settle);
+        topics.values().forEach(Subscriptions.this::reconcile);
       }
     }
 
@@ -332,7 +333,7 @@ public final class Subscriptions {
         if (subscribed) {
           topic.state = State.SUBSCRIBED;
           topic.wasConfirmed = true;
-          fruitless = 0;
+          consecutiveFailures = 0;
           late = topic.listeners.stream().filter(each -> each.ready.isDone()).toList();
         } else if (topic.state == State.UNSUBSCRIBING) {
           topic.state = State.UNSUBSCRIBED;
@@ -343,7 +344,7 @@ public final class Subscriptions {
       }
       moved.forEach(each -> each.lost(false));
       late.forEach(each -> each.deliver(NOTHING));
-      settle(topic);
+      reconcile(topic);
     }
 
     @Override
@@ -384,7 +385,7 @@ public final class Subscriptions {
           schedule(() -> retry(topic), jittered(BACKOFF_MAX_NANOS));
         }
       }
-      settle(topic);
+      reconcile(topic);
     }
 
     @Override
@@ -400,13 +401,13 @@ public final class Subscriptions {
         session = null;
         lost = connection;
         unreachable = lost == null;
-        if (lost != null && environment.nanoTime() - openedNanos >= LASTING_NANOS) {
+        if (lost != null && environment.nanoTime() - openedNanos >= STABLE_CONNECTION_NANOS) {
           backoffNanos = BACKOFF_MIN_NANOS;
         }
         delay = backoffNanos;
         backoffNanos = Math.min(2 * backoffNanos, BACKOFF_MAX_NANOS);
         backingOff = true;
-        inARow = ++fruitless;
+        inARow = ++consecutiveFailures;
         topics.values().removeIf(topic -> topic.listeners.isEmpty());
         for (Topic topic : topics.values()) {
           topic.state = State.UNSUBSCRIBED;

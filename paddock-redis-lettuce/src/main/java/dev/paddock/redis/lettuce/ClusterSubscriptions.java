@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  * Manages a store's pub/sub subscriptions on a cluster. Thread-safe. Callbacks run on Lettuce's
  * threads or the timer thread.
  */
-final class ClusterHints {
+final class ClusterSubscriptions {
   /*
    * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages.
    * So each primary with subscribers needs its own connection. Older versions broadcast every
@@ -39,33 +39,33 @@ final class ClusterHints {
 
   private final Environment environment;
   private final Secrets secrets;
-  private final long readyNanos;
+  private final long confirmTimeoutNanos;
   private final RedisClusterClient client;
   private final StatefulConnection<?, ?> commands;
   private final Topology topology;
   private final Subscriptions broadcast;
   private final ConcurrentHashMap<String, Subscriptions> shards = new ConcurrentHashMap<>();
-  private final SlotSubscriptions<ClusterNode> waits;
+  private final SlotSubscriptions<ClusterNode> slotSubscriptions;
   private volatile boolean sharded;
   private volatile boolean closed;
 
-  ClusterHints(
+  ClusterSubscriptions(
       Environment environment,
       Secrets secrets,
-      long readyNanos,
+      long confirmTimeoutNanos,
       RedisClusterClient client,
       StatefulConnection<?, ?> commands,
       Topology topology,
       Router.Servers<ClusterNode> servers) {
-    this.waits =
+    this.slotSubscriptions =
         new SlotSubscriptions<>(
             environment,
-            readyNanos,
+            confirmTimeoutNanos,
             servers,
             (node, channel, listener) -> channels(node).subscribe(channel, listener));
     this.environment = environment;
     this.secrets = secrets;
-    this.readyNanos = readyNanos;
+    this.confirmTimeoutNanos = confirmTimeoutNanos;
     this.client = client;
     this.commands = commands;
     this.topology = topology;
@@ -85,7 +85,7 @@ final class ClusterHints {
     if (!sharded) {
       return broadcast.subscribe(channel, onMessage::accept);
     }
-    return waits.subscribe(channel, onMessage);
+    return slotSubscriptions.subscribe(channel, onMessage);
   }
 
   /** Subscribes to an unsharded channel, whose messages reach every node. */
@@ -102,12 +102,12 @@ final class ClusterHints {
             channels.close();
           }
         });
-    waits.topologyChanged();
+    slotSubscriptions.topologyChanged();
   }
 
   /** Returns the number of open subscriptions. */
   int size() {
-    return waits.size() + broadcast.size();
+    return slotSubscriptions.size() + broadcast.size();
   }
 
   /** Returns the number of nodes on which this store has subscribed. */
@@ -129,10 +129,10 @@ final class ClusterHints {
   private Subscriptions subscriptions(String server, PubSubConnection.Connector connector) {
     return new Subscriptions(
         environment,
-        readyNanos,
+        confirmTimeoutNanos,
         new SubscriptionLog(environment, server, secrets, LettuceErrors.INSTANCE),
         events -> {
-          Connecting.requireRunning(commands);
+          Connections.requireRunning(commands);
           connector.connect(events);
         });
   }
@@ -173,7 +173,7 @@ final class ClusterHints {
   CompletionStage<Void> close() {
     closed = true;
     List<CompletableFuture<?>> ends = new ArrayList<>();
-    waits.close();
+    slotSubscriptions.close();
     ends.add(broadcast.close().toCompletableFuture());
     for (Subscriptions channels : shards.values()) {
       ends.add(channels.close().toCompletableFuture());

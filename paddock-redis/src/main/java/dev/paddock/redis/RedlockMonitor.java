@@ -9,8 +9,8 @@ import dev.paddock.redis.RedlockReplies.Counter;
 import dev.paddock.redis.RedlockReplies.Counters;
 import dev.paddock.redis.RedlockReplies.Readmit;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
-import dev.paddock.redis.RedlockReplies.Standing;
 import dev.paddock.redis.RedlockReplies.Status;
+import dev.paddock.redis.RedlockReplies.VotingStatus;
 import dev.paddock.spi.Environment;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Monitors the servers of a Redlock, and lets restarted ones vote again once that is safe. */
-final class RedlockKeeper {
+final class RedlockMonitor {
   /*
    * Each server is checked periodically, when it answers AMNESIA, and when its waiting time ends.
    * Many clients can do this concurrently, because each step is one script that verifies the run
@@ -42,21 +42,24 @@ final class RedlockKeeper {
    * If no majority votes, a token may be forgotten everywhere, so no server can be readmitted. An
    * operator must then bootstrap the group.
    */
-  private static final long LOOK_MILLIS = 10_000;
-  private static final long LOOK_MILLIS_MIN = 500;
+  private static final long MAX_CHECK_INTERVAL_MILLIS = 10_000;
+  private static final long MIN_CHECK_INTERVAL_MILLIS = 500;
   private static final long RETRY_MILLIS = 1_000;
-  private static final long NOTICED_MILLIS = 100;
+  private static final long EARLY_CHECK_INTERVAL_MILLIS = 100;
 
   // Uptime is reported in whole seconds, so the remaining wait may not change for a second.
-  private static final long WAITING_MILLIS = 250;
+  private static final long MIN_WAIT_MILLIS = 250;
 
   private final RedlockGroup group;
-  private final long lookMillis;
+  private final long checkIntervalMillis;
   private final List<Watch> watches = new ArrayList<>();
 
-  RedlockKeeper(RedlockGroup group) {
+  RedlockMonitor(RedlockGroup group) {
     this.group = group;
-    this.lookMillis = Math.max(LOOK_MILLIS_MIN, Math.min(LOOK_MILLIS, group.leaseMillisMax() / 3));
+    this.checkIntervalMillis =
+        Math.max(
+            MIN_CHECK_INTERVAL_MILLIS,
+            Math.min(MAX_CHECK_INTERVAL_MILLIS, group.leaseMillisMax() / 3));
     for (RedlockServer server : group.servers()) {
       watches.add(new Watch(server));
     }
@@ -64,27 +67,27 @@ final class RedlockKeeper {
 
   /** Starts the periodic checks, after the store has tried to contact every server. */
   void start() {
-    watches.forEach(watch -> watch.turns.execute(() -> watch.schedule(0)));
+    watches.forEach(watch -> watch.serial.execute(() -> watch.schedule(0)));
   }
 
   /** Triggers an early check of a server that has reported the loss of its data. */
-  void noticed(RedlockServer server) {
-    watches.get(server.index()).noticed();
+  void checkSoon(RedlockServer server) {
+    watches.get(server.index()).checkSoon();
   }
 
   void close() {
-    watches.forEach(watch -> watch.turns.execute(watch::cancel));
+    watches.forEach(watch -> watch.serial.execute(watch::cancel));
   }
 
   /** Monitors one server. Only serialized tasks change its fields. */
   private final class Watch {
-    final Serial turns = new Serial(RedlockGroup::taskFailed);
+    final Serial serial = new Serial(RedlockGroup::taskFailed);
     private final RedlockServer server;
     private Environment.@Nullable Timer timer;
-    private boolean looking;
+    private boolean checking;
     // Whether the server is waiting for old leases to expire, so that an early check is useless.
     private boolean waiting;
-    private long lookedNanos = group.environment().nanoTime();
+    private long lastCheckNanos = group.environment().nanoTime();
 
     Watch(RedlockServer server) {
       this.server = server;
@@ -94,7 +97,8 @@ final class RedlockKeeper {
       cancel();
       if (!group.isClosed()) {
         timer =
-            group.schedule(() -> turns.execute(this::look), TimeUnit.MILLISECONDS.toNanos(millis));
+            group.schedule(
+                () -> serial.execute(this::check), TimeUnit.MILLISECONDS.toNanos(millis));
       }
     }
 
@@ -105,36 +109,39 @@ final class RedlockKeeper {
       }
     }
 
-    void noticed() {
-      turns.execute(
+    void checkSoon() {
+      serial.execute(
           () -> {
-            if (looking || waiting) {
+            if (checking || waiting) {
               return;
             }
             long since =
-                TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - lookedNanos);
-            if (since >= NOTICED_MILLIS) {
-              look();
+                TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - lastCheckNanos);
+            if (since >= EARLY_CHECK_INTERVAL_MILLIS) {
+              check();
             }
           });
     }
 
-    private void look() {
-      if (looking || group.isClosed()) {
+    private void check() {
+      if (checking || group.isClosed()) {
         return;
       }
       cancel();
-      looking = true;
+      checking = true;
       waiting = false;
-      lookedNanos = group.environment().nanoTime();
+      lastCheckNanos = group.environment().nanoTime();
       // Allow one timeout for each step: read the status, ask, collect and repair.
       group
-          .within(4 * group.timeoutNanos(), server, group.meet(server).thenCompose(this::afterMet))
+          .withTimeout(
+              4 * group.timeoutNanos(),
+              server,
+              group.checkStatus(server).thenCompose(this::onStatus))
           .whenComplete(
               (nextMillis, error) ->
-                  turns.execute(
+                  serial.execute(
                       () -> {
-                        looking = false;
+                        checking = false;
                         schedule(jittered(error == null ? nextMillis : RETRY_MILLIS));
                       }));
     }
@@ -144,34 +151,35 @@ final class RedlockKeeper {
     }
 
     /** Readmits the server if necessary, and returns the milliseconds until the next check. */
-    private CompletionStage<Long> afterMet(Status status) {
-      if (status.standing() != Standing.AMNESIA || server.fault() != null) {
-        return CompletableFuture.completedFuture(lookMillis);
+    private CompletionStage<Long> onStatus(Status status) {
+      if (status.votingStatus() != VotingStatus.AMNESIA || server.fault() != null) {
+        return CompletableFuture.completedFuture(checkIntervalMillis);
       }
       return group
           .readmit(server, RedlockGroup.ascii("ASK"), new byte[0])
-          .thenCompose(this::afterAsked);
+          .thenCompose(this::onReadmitReply);
     }
 
-    private CompletionStage<Long> afterAsked(Readmit asked) {
+    private CompletionStage<Long> onReadmitReply(Readmit asked) {
       return switch (asked.status()) {
-        case VOTING, FOREIGN -> CompletableFuture.completedFuture(lookMillis);
+        case VOTING, FOREIGN -> CompletableFuture.completedFuture(checkIntervalMillis);
         case OTHER_RUN -> CompletableFuture.completedFuture(RETRY_MILLIS);
         case WAITING -> {
-          turns.execute(() -> waiting = true);
-          yield CompletableFuture.completedFuture(Math.max(WAITING_MILLIS, asked.waitMillis()));
+          serial.execute(() -> waiting = true);
+          yield CompletableFuture.completedFuture(Math.max(MIN_WAIT_MILLIS, asked.waitMillis()));
         }
         case READY -> repair(asked.runId());
       };
     }
 
     private CompletionStage<Long> repair(String run) {
-      Collection collection = new Collection(server);
+      CounterCollector collection = new CounterCollector(server);
       return collection
           .start()
           .thenCompose(counters -> group.readmit(server, arguments("REPAIR", run, counters)))
           .thenApply(
-              repaired -> repaired.status() == ReadmitStatus.VOTING ? lookMillis : RETRY_MILLIS);
+              repaired ->
+                  repaired.status() == ReadmitStatus.VOTING ? checkIntervalMillis : RETRY_MILLIS);
     }
   }
 
@@ -188,24 +196,24 @@ final class RedlockKeeper {
   }
 
   /** Collects the greatest value of each counter from a majority of voting servers. */
-  private final class Collection {
-    private final RedlockServer without;
+  private final class CounterCollector {
+    private final RedlockServer excluded;
     private final CompletableFuture<Map<String, Long>> result = new CompletableFuture<>();
     private final Map<String, Long> greatest = new TreeMap<>();
-    private final Serial turns = new Serial(RedlockGroup::taskFailed);
+    private final Serial serial = new Serial(RedlockGroup::taskFailed);
     private int answers;
     private int voting;
 
-    Collection(RedlockServer without) {
-      this.without = without;
+    CounterCollector(RedlockServer excluded) {
+      this.excluded = excluded;
     }
 
     CompletionStage<Map<String, Long>> start() {
       List<RedlockServer> others = new ArrayList<>(group.servers());
-      others.remove(without);
+      others.remove(excluded);
       Round<Counters> round =
           new Round<>(
-              turns,
+              serial,
               group.environment(),
               others,
               group.size(),
@@ -216,7 +224,7 @@ final class RedlockKeeper {
                       : CompletableFuture.failedFuture(new IllegalStateException("unfit")),
               (server, counters, error) -> {
                 answers++;
-                if (counters != null && counters.standing() == Standing.VOTING) {
+                if (counters != null && counters.votingStatus() == VotingStatus.VOTING) {
                   voting++;
                   merge(greatest, counters.all());
                 }
@@ -229,8 +237,8 @@ final class RedlockKeeper {
                 }
               });
       CompletionStage<Map<String, Long>> done = result;
-      done.whenComplete((counters, error) -> turns.execute(round::end));
-      turns.execute(round::start);
+      done.whenComplete((counters, error) -> serial.execute(round::end));
+      serial.execute(round::start);
       return result;
     }
   }

@@ -11,45 +11,45 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /** Manages a store's pub/sub subscriptions on a cluster. Thread-safe. */
-final class ClusterHints {
+final class ClusterSubscriptions {
   /*
    * Since Redis 7, a channel belongs to a slot, and only that slot's shard carries its messages.
    * So each primary with subscribers needs its own connection and thread. Older versions broadcast
    * every message, so the slot's primary works there too.
    */
 
-  private final Opening opening;
+  private final StoreContext context;
   private final boolean sharded;
   private final ClusterRoutes routes;
   private final ConcurrentHashMap<Node, Subscriptions> shards = new ConcurrentHashMap<>();
-  private final SlotSubscriptions<Node> waits;
+  private final SlotSubscriptions<Node> slotSubscriptions;
   private volatile boolean closed;
 
-  ClusterHints(Opening opening, boolean sharded, ClusterRoutes routes) {
-    this.waits =
+  ClusterSubscriptions(StoreContext context, boolean sharded, ClusterRoutes routes) {
+    this.slotSubscriptions =
         new SlotSubscriptions<>(
-            opening.environment(),
-            opening.options().commandTimeout().toNanos(),
+            context.environment(),
+            context.options().commandTimeout().toNanos(),
             routes,
             (node, channel, listener) -> channels(node).subscribe(channel, listener));
-    this.opening = opening;
+    this.context = context;
     this.sharded = sharded;
     this.routes = routes;
   }
 
   HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return waits.subscribe(channel, onMessage);
+    return slotSubscriptions.subscribe(channel, onMessage);
   }
 
   /** Moves subscriptions to the current primaries of their slots. */
   void topologyChanged() {
     shards.forEach(
         (node, channels) -> {
-          if (!routes.isMaster(node) && shards.remove(node, channels)) {
+          if (!routes.isPrimary(node) && shards.remove(node, channels)) {
             channels.close();
           }
         });
-    waits.topologyChanged();
+    slotSubscriptions.topologyChanged();
   }
 
   private Subscriptions channels(Node node) {
@@ -57,7 +57,8 @@ final class ClusterHints {
         shards.computeIfAbsent(
             node,
             absent ->
-                opening.hints(sharded, "Redis at " + node.name(), () -> routes.connect(node)));
+                context.newSubscriptions(
+                    sharded, "Redis at " + node.name(), () -> routes.connect(node)));
     if (closed) {
       channels.close();
     }
@@ -73,7 +74,7 @@ final class ClusterHints {
 
   void close() {
     closed = true;
-    waits.close();
+    slotSubscriptions.close();
     shards.values().forEach(Subscriptions::close);
   }
 }

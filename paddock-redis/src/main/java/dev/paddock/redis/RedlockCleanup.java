@@ -12,18 +12,18 @@ import java.util.concurrent.TimeUnit;
  * Releases leases in the background on servers that may still hold them. It retries until the
  * server answers or the lease has expired.
  */
-final class RedlockLeftovers {
+final class RedlockCleanup {
   private static final int PENDING_MAX = 256;
   private static final long PAUSE_MILLIS = 50;
   private static final long PAUSE_MILLIS_MAX = 1_000;
 
   private final RedlockGroup group;
   // The deadline of each pending release. Repeated requests share one retry loop.
-  private final ConcurrentHashMap<Leftover, Long> pending = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<PendingRelease, Long> pending = new ConcurrentHashMap<>();
 
-  private record Leftover(RedlockServer server, String name, String owner) {}
+  private record PendingRelease(RedlockServer server, String name, String owner) {}
 
-  RedlockLeftovers(RedlockGroup group) {
+  RedlockCleanup(RedlockGroup group) {
     this.group = group;
   }
 
@@ -35,7 +35,7 @@ final class RedlockLeftovers {
   void release(Collection<RedlockServer> servers, String name, String owner, long forMillis) {
     long untilNanos = group.environment().nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
     for (RedlockServer server : servers) {
-      Leftover leftover = new Leftover(server, name, owner);
+      PendingRelease leftover = new PendingRelease(server, name, owner);
       Long before =
           pending.computeIfPresent(
               leftover, (same, until) -> until - untilNanos > 0 ? until : untilNanos);
@@ -51,9 +51,9 @@ final class RedlockLeftovers {
     }
   }
 
-  private void release(Leftover leftover, long pauseMillis) {
+  private void release(PendingRelease leftover, long pauseMillis) {
     group
-        .within(
+        .withTimeout(
             group.timeoutNanos(),
             leftover.server,
             RedlockRelease.send(leftover.server, leftover.name, leftover.owner))

@@ -20,7 +20,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *
  * @param connectionsMax the maximum number of connections to each server
  */
-record Opening(
+record StoreContext(
     Environment environment,
     Workers workers,
     StoreOptions options,
@@ -38,7 +38,7 @@ record Opening(
   }
 
   /** Returns the config with the timeouts for normal operation. */
-  JedisClientConfig timed(JedisClientConfig config) {
+  JedisClientConfig withTimeouts(JedisClientConfig config) {
     long connect =
         Math.min(
             options.connectTimeout().toMillis(), Math.max(CONNECT_MIN_MILLIS, commandMillis()));
@@ -50,7 +50,7 @@ record Opening(
   }
 
   /** Returns the config for opening the store, which splits the connect timeout among the steps. */
-  JedisClientConfig patient(JedisClientConfig config, int steps) {
+  JedisClientConfig withStartupTimeouts(JedisClientConfig config, int steps) {
     int step = millis(options.connectTimeout().toMillis() / steps);
     return DefaultJedisClientConfig.builder()
         .from(config)
@@ -60,7 +60,7 @@ record Opening(
   }
 
   /** Creates a server's subscriptions, which connect on first use. */
-  Subscriptions hints(boolean sharded, String server, Supplier<Connection> connect) {
+  Subscriptions newSubscriptions(boolean sharded, String server, Supplier<Connection> connect) {
     return new Subscriptions(
         environment,
         options.commandTimeout().toNanos(),

@@ -10,7 +10,7 @@ import dev.paddock.internal.async.Completions;
 import dev.paddock.redis.RedlockReplies.Counters;
 import dev.paddock.redis.RedlockReplies.Readmit;
 import dev.paddock.redis.RedlockReplies.ReadmitStatus;
-import dev.paddock.redis.RedlockReplies.Standing;
+import dev.paddock.redis.RedlockReplies.VotingStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +25,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Bootstraps a Redlock group that has no voting majority from which to restore its servers. */
-final class RedlockFounding {
+final class RedlockBootstrapper {
   /*
    * MEMORY_LOST polls each reachable server until every lease that it may have forgotten has
    * expired. It then raises each counter to the maximum over all servers, and at least to the
@@ -34,28 +34,28 @@ final class RedlockFounding {
    *
    * If a majority already votes, nothing is done, because the others are readmitted automatically.
    */
-  private static final long ASK_AGAIN_MILLIS_MAX = 5_000;
+  private static final long MAX_POLL_MILLIS = 5_000;
 
   private final RedlockGroup group;
-  private final RedlockBootstrap occasion;
+  private final RedlockBootstrap reason;
   private final Duration timeout;
   private final CompletableFuture<Integer> result = new CompletableFuture<>();
 
-  RedlockFounding(RedlockGroup group, RedlockBootstrap occasion, Duration timeout) {
+  RedlockBootstrapper(RedlockGroup group, RedlockBootstrap reason, Duration timeout) {
     this.group = group;
-    this.occasion = occasion;
+    this.reason = reason;
     this.timeout = timeout;
   }
 
   CompletionStage<Integer> start() {
-    boolean strict = occasion == RedlockBootstrap.NEW_SERVERS;
-    step(
-        new RedlockOpening(group, timeout, strict, true).start(),
-        servers -> collect(servers, this::judge));
+    boolean strict = reason == RedlockBootstrap.NEW_SERVERS;
+    onSuccess(
+        new RedlockStartup(group, timeout, strict, true).start(),
+        servers -> collectCounters(servers, this::decide));
     return result;
   }
 
-  private <T> void step(CompletionStage<T> stage, Consumer<T> then) {
+  private <T> void onSuccess(CompletionStage<T> stage, Consumer<T> then) {
     stage.whenComplete(
         (value, error) -> {
           try {
@@ -77,10 +77,10 @@ final class RedlockFounding {
     // Sorted by server, so that the commands that follow are deterministic.
     Map<RedlockServer, T> replies = new TreeMap<>(Comparator.comparingInt(RedlockServer::index));
     int[] answers = new int[1];
-    Serial turns = new Serial(RedlockGroup::taskFailed);
+    Serial serial = new Serial(RedlockGroup::taskFailed);
     Round<T> round =
         new Round<>(
-            turns,
+            serial,
             group.environment(),
             servers,
             group.size(),
@@ -95,13 +95,14 @@ final class RedlockFounding {
               }
             });
     CompletionStage<Map<RedlockServer, T>> done = all;
-    done.whenComplete((map, error) -> turns.execute(round::end));
-    turns.execute(round::start);
+    done.whenComplete((map, error) -> serial.execute(round::end));
+    serial.execute(round::start);
     return all;
   }
 
-  private void collect(List<RedlockServer> servers, Consumer<Map<RedlockServer, Counters>> then) {
-    step(
+  private void collectCounters(
+      List<RedlockServer> servers, Consumer<Map<RedlockServer, Counters>> then) {
+    onSuccess(
         ask(servers, group::counters),
         all -> {
           if (all.size() < group.majority()) {
@@ -118,14 +119,14 @@ final class RedlockFounding {
         true);
   }
 
-  private void judge(Map<RedlockServer, Counters> all) {
-    long voting = count(all, Standing.VOTING);
+  private void decide(Map<RedlockServer, Counters> all) {
+    long voting = count(all, VotingStatus.VOTING);
     if (voting >= group.majority()) {
       result.complete((int) voting);
       return;
     }
     List<RedlockServer> servers = List.copyOf(all.keySet());
-    if (occasion == RedlockBootstrap.MEMORY_LOST) {
+    if (reason == RedlockBootstrap.MEMORY_LOST) {
       waitForLeases(servers);
       return;
     }
@@ -139,21 +140,21 @@ final class RedlockFounding {
     }
     all.forEach(
         (server, counters) -> {
-          if (counters.standing() != Standing.AMNESIA || !counters.all().isEmpty()) {
+          if (counters.votingStatus() != VotingStatus.AMNESIA || !counters.all().isEmpty()) {
             throw failure(
                 server
                     + " is not new, it has granted leases: use MEMORY_LOST, which waits for them");
           }
         });
-    found(servers, all, "NEW");
+    enableVoting(servers, all, "NEW");
   }
 
-  private static long count(Map<RedlockServer, Counters> all, Standing standing) {
-    return all.values().stream().filter(each -> each.standing() == standing).count();
+  private static long count(Map<RedlockServer, Counters> all, VotingStatus votingStatus) {
+    return all.values().stream().filter(each -> each.votingStatus() == votingStatus).count();
   }
 
   private void waitForLeases(List<RedlockServer> servers) {
-    step(
+    onSuccess(
         ask(servers, server -> group.readmit(server, RedlockGroup.ascii("FOUND_ASK"), new byte[0])),
         asked -> {
           if (asked.size() < group.majority()) {
@@ -170,9 +171,9 @@ final class RedlockFounding {
           }
           List<RedlockServer> left = List.copyOf(asked.keySet());
           if (wait > 0) {
-            schedule(() -> waitForLeases(left), Math.min(wait + 1, ASK_AGAIN_MILLIS_MAX));
+            schedule(() -> waitForLeases(left), Math.min(wait + 1, MAX_POLL_MILLIS));
           } else {
-            collect(left, all -> found(left, all, "FOUND"));
+            collectCounters(left, all -> enableVoting(left, all, "FOUND"));
           }
         });
   }
@@ -183,29 +184,30 @@ final class RedlockFounding {
     }
   }
 
-  private void found(List<RedlockServer> servers, Map<RedlockServer, Counters> all, String what) {
+  private void enableVoting(
+      List<RedlockServer> servers, Map<RedlockServer, Counters> all, String what) {
     Map<String, Long> counters = new TreeMap<>();
     long latest = 0;
     for (Counters each : all.values()) {
       latest = Math.max(latest, each.nowMillis());
-      RedlockKeeper.merge(counters, each.all());
+      RedlockMonitor.merge(counters, each.all());
     }
     for (int bucket = 0; bucket < RedlockKeys.BUCKETS; bucket++) {
       counters.merge(Integer.toString(bucket), (latest + 1) * 1000, Math::max);
     }
-    step(
+    onSuccess(
         ask(
             servers,
             server -> {
               Counters own = all.get(server);
               return group.readmit(
-                  server, RedlockKeeper.arguments(what, own == null ? "" : own.runId(), counters));
+                  server, RedlockMonitor.arguments(what, own == null ? "" : own.runId(), counters));
             }),
-        founded -> {
+        replies -> {
           List<String> others = new ArrayList<>();
           int voting = 0;
           for (RedlockServer server : group.servers()) {
-            @Nullable Readmit answer = founded.get(server);
+            @Nullable Readmit answer = replies.get(server);
             if (answer != null && answer.status() == ReadmitStatus.VOTING) {
               voting++;
             } else {

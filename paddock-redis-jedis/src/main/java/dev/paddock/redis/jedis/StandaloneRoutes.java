@@ -11,13 +11,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Routes every key to a single server. */
-final class OneServer implements Routes {
+final class StandaloneRoutes implements Routes {
   private final Node node;
-  private final Subscriptions hints;
+  private final Subscriptions subscriptions;
 
-  OneServer(Opening opening, Connections connections) {
-    this.node = new Node(opening, connections, this);
-    this.hints = opening.hints(false, "Redis at " + connections.name(), connections::dedicated);
+  StandaloneRoutes(StoreContext context, Connections connections) {
+    this.node = new Node(context, connections, this);
+    this.subscriptions =
+        context.newSubscriptions(
+            false, "Redis at " + connections.name(), connections::openForPubSub);
   }
 
   @Override
@@ -35,17 +37,17 @@ final class OneServer implements Routes {
 
   @Override
   public void resubscribe(Node server) {
-    hints.reconnect();
+    subscriptions.reconnect();
   }
 
   @Override
   public HintSubscription subscribe(byte[] channel, Consumer<byte[]> onMessage) {
-    return hints.subscribe(channel, onMessage::accept);
+    return subscriptions.subscribe(channel, onMessage::accept);
   }
 
   @Override
   public void close() {
-    hints.close();
+    subscriptions.close();
     node.close();
   }
 }

@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens and closes connections of a client. */
-final class Connecting {
-  private Connecting() {}
+final class Connections {
+  private Connections() {}
 
   /**
    * Tries once more if the connection closes during the handshake. Lettuce sometimes reports a

@@ -20,36 +20,36 @@ import org.jspecify.annotations.Nullable;
  * has sent one. Servers with no registered waiter send none, so it also fires shortly after the
  * first. A random delay keeps the waiting processes from asking together and splitting the vote.
  */
-final class RedlockHints implements HintSubscription {
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
-  private static final long MINORITY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+final class RedlockNotifications implements HintSubscription {
+  private static final long MAX_JITTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
+  private static final long MINORITY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final RedlockGroup group;
-  private final Runnable onHint;
-  private final Serial turns = new Serial(RedlockGroup::taskFailed);
+  private final Runnable onRelease;
+  private final Serial serial = new Serial(RedlockGroup::taskFailed);
   private final List<HintSubscription> subscriptions = new ArrayList<>();
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
   // Used only in serialized tasks: the notifications from each server, and the number forwarded.
   private final long[] counts;
-  private long passedOn;
+  private long forwarded;
   private Environment.@Nullable Timer timer;
   private boolean minority;
   private boolean closed;
   private int readyServers;
-  private int deafServers;
+  private int failedServers;
 
-  private RedlockHints(RedlockGroup group, Runnable onHint) {
+  private RedlockNotifications(RedlockGroup group, Runnable onRelease) {
     this.group = group;
-    this.onHint = onHint;
+    this.onRelease = onRelease;
     this.counts = new long[group.size()];
   }
 
-  static HintSubscription subscribe(RedlockGroup group, String name, Runnable onHint) {
-    RedlockHints hints = new RedlockHints(group, onHint);
+  static HintSubscription subscribe(RedlockGroup group, String name, Runnable onRelease) {
+    RedlockNotifications notifications = new RedlockNotifications(group, onRelease);
     byte[] channel = RedlockKeys.of(name)[0];
-    hints.turns.execute(() -> hints.start(channel));
-    return hints;
+    notifications.serial.execute(() -> notifications.start(channel));
+    return notifications;
   }
 
   private void start(byte[] channel) {
@@ -57,67 +57,68 @@ final class RedlockHints implements HintSubscription {
       HintSubscription subscription =
           server
               .transport()
-              .subscribe(channel, message -> turns.execute(() -> hinted(server.index())));
+              .subscribe(channel, message -> serial.execute(() -> onNotification(server.index())));
       subscriptions.add(subscription);
       subscription
           .ready()
           .whenComplete(
               (ok, error) ->
-                  turns.execute(() -> answered(error == null && Boolean.TRUE.equals(ok))));
+                  serial.execute(() -> onSubscribed(error == null && Boolean.TRUE.equals(ok))));
     }
   }
 
-  private void answered(boolean ok) {
+  private void onSubscribed(boolean ok) {
     if (ok) {
       readyServers++;
     } else {
-      deafServers++;
+      failedServers++;
     }
     if (readyServers >= group.majority()) {
       ready.complete(true);
-    } else if (group.size() - deafServers < group.majority()) {
+    } else if (group.size() - failedServers < group.majority()) {
       ready.complete(false);
     }
   }
 
-  private void hinted(int server) {
+  private void onNotification(int server) {
     if (closed) {
       return;
     }
     counts[server]++;
-    if (counts[server] <= passedOn) {
+    if (counts[server] <= forwarded) {
       // A late notification of a release that was already forwarded.
       return;
     }
     long[] sorted = counts.clone();
     Arrays.sort(sorted);
-    boolean majority = sorted[sorted.length - group.majority()] > passedOn;
+    boolean majority = sorted[sorted.length - group.majority()] > forwarded;
     if (majority && (timer == null || minority)) {
-      passOnAfter((long) (PAUSE_NANOS * group.randomUnit()), false);
+      forwardAfter((long) (MAX_JITTER_NANOS * group.randomUnit()), false);
     } else if (timer == null) {
-      passOnAfter(MINORITY_NANOS / 2 + (long) (MINORITY_NANOS * group.randomUnit()), true);
+      forwardAfter(
+          MINORITY_DELAY_NANOS / 2 + (long) (MINORITY_DELAY_NANOS * group.randomUnit()), true);
     }
   }
 
-  private void passOnAfter(long nanos, boolean onlyMinority) {
+  private void forwardAfter(long nanos, boolean onlyMinority) {
     if (timer != null) {
       timer.cancel();
     }
     minority = onlyMinority;
-    timer = group.schedule(() -> turns.execute(this::passOn), nanos);
+    timer = group.schedule(() -> serial.execute(this::forward), nanos);
   }
 
-  private void passOn() {
+  private void forward() {
     timer = null;
     if (closed) {
       return;
     }
-    passedOn = Arrays.stream(counts).max().orElse(0);
+    forwarded = Arrays.stream(counts).max().orElse(0);
     // Advance the counts of servers that missed releases, or they would lag forever.
     for (int i = 0; i < counts.length; i++) {
-      counts[i] = Math.max(counts[i], passedOn - 1);
+      counts[i] = Math.max(counts[i], forwarded - 1);
     }
-    onHint.run();
+    onRelease.run();
   }
 
   @Override
@@ -127,7 +128,7 @@ final class RedlockHints implements HintSubscription {
 
   @Override
   public void close() {
-    turns.execute(
+    serial.execute(
         () -> {
           if (closed) {
             return;

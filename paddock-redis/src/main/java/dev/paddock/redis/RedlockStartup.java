@@ -19,68 +19,71 @@ import org.jspecify.annotations.Nullable;
  * Checks the servers of a Redlock at startup. If a majority has answered, it waits for the others
  * only until one command timeout has passed.
  */
-final class RedlockOpening implements Round.Taker<Status> {
+final class RedlockStartup implements Round.Listener<Status> {
   private final RedlockGroup group;
   private final Duration timeout;
-  private final boolean strict;
-  private final boolean patient;
-  private final Serial turns = new Serial(RedlockGroup::taskFailed);
+  private final boolean rejectOtherGroups;
+  private final boolean waitForAll;
+  private final Serial serial = new Serial(RedlockGroup::taskFailed);
   private final CompletableFuture<List<RedlockServer>> result = new CompletableFuture<>();
-  private final List<RedlockServer> met = new ArrayList<>();
+  private final List<RedlockServer> responders = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
-  private Environment.@Nullable Timer enough;
-  private boolean enoughTime;
+  private Environment.@Nullable Timer graceTimer;
+  private boolean graceOver;
   private int answers;
 
-  RedlockOpening(RedlockGroup group, Duration timeout) {
+  RedlockStartup(RedlockGroup group, Duration timeout) {
     this(group, timeout, true, false);
   }
 
   /**
    * Creates the check.
    *
-   * @param strict whether to fail if a server belongs to another group
-   * @param patient whether to wait the full timeout for every server
+   * @param rejectOtherGroups whether to fail if a server belongs to another group
+   * @param waitForAll whether to wait the full timeout for every server
    */
-  RedlockOpening(RedlockGroup group, Duration timeout, boolean strict, boolean patient) {
+  RedlockStartup(
+      RedlockGroup group, Duration timeout, boolean rejectOtherGroups, boolean waitForAll) {
     this.group = group;
     this.timeout = timeout;
-    this.strict = strict;
-    this.patient = patient;
+    this.rejectOtherGroups = rejectOtherGroups;
+    this.waitForAll = waitForAll;
   }
 
   /** Returns the servers that answered. Without a majority, it fails and closes the group. */
   CompletionStage<List<RedlockServer>> start() {
     Round<Status> round =
         new Round<>(
-            turns,
+            serial,
             group.environment(),
             group.servers(),
             group.size(),
             timeout.toNanos(),
-            group::meet,
+            group::checkStatus,
             this);
-    turns.execute(
+    serial.execute(
         () -> {
-          enough =
+          graceTimer =
               group.schedule(
                   () ->
-                      turns.execute(
+                      serial.execute(
                           () -> {
-                            enoughTime = true;
+                            graceOver = true;
                             decide();
                           }),
-                  patient ? timeout.toNanos() : Math.min(timeout.toNanos(), group.timeoutNanos()));
+                  waitForAll
+                      ? timeout.toNanos()
+                      : Math.min(timeout.toNanos(), group.timeoutNanos()));
           round.start();
         });
     CompletionStage<List<RedlockServer>> done = result;
     done.whenComplete(
         (servers, error) -> {
-          turns.execute(
+          serial.execute(
               () -> {
                 round.end();
-                if (enough != null) {
-                  enough.cancel();
+                if (graceTimer != null) {
+                  graceTimer.cancel();
                 }
               });
           if (error != null) {
@@ -91,11 +94,11 @@ final class RedlockOpening implements Round.Taker<Status> {
   }
 
   @Override
-  public void answered(
+  public void onResult(
       RedlockServer server, @Nullable Status status, @Nullable StoreException error) {
     answers++;
     if (status != null) {
-      met.add(server);
+      responders.add(server);
     } else {
       failures.add(server + ": " + (error == null ? "no answer" : error.getMessage()));
     }
@@ -103,24 +106,24 @@ final class RedlockOpening implements Round.Taker<Status> {
   }
 
   private void decide() {
-    for (RedlockServer server : met) {
+    for (RedlockServer server : responders) {
       String fault = server.fault();
-      if (fault != null && (strict || !server.isForeign())) {
+      if (fault != null && (rejectOtherGroups || !server.isForeign())) {
         result.completeExceptionally(
             new StoreException("Redlock can't be opened: " + fault, null, false));
         return;
       }
     }
-    if (met.size() == group.size() || (met.size() >= group.majority() && enoughTime)) {
-      result.complete(List.copyOf(met));
+    if (responders.size() == group.size() || (responders.size() >= group.majority() && graceOver)) {
+      result.complete(List.copyOf(responders));
     } else if (answers == group.size()) {
-      if (met.size() >= group.majority()) {
-        result.complete(List.copyOf(met));
+      if (responders.size() >= group.majority()) {
+        result.complete(List.copyOf(responders));
       } else {
         result.completeExceptionally(
             new StoreException(
                 "Redlock can't be opened: only "
-                    + met.size()
+                    + responders.size()
                     + " of "
                     + group.size()
                     + " servers answered, "

@@ -21,20 +21,21 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
  * A connection that stays closed once it is closed. Jedis's own would reconnect without its
  * credentials and database.
  */
-final class OnceConnection extends Connection {
-  private final OneSocket socket;
+final class NonReconnectingConnection extends Connection {
+  private final SingleSocketFactory socket;
   private volatile boolean retired;
 
   /** Connects and authenticates. Blocks. */
-  OnceConnection(HostAndPort address, JedisClientConfig config) {
+  NonReconnectingConnection(HostAndPort address, JedisClientConfig config) {
     this(address, config, null);
   }
 
-  OnceConnection(HostAndPort address, JedisClientConfig config, @Nullable Progress progress) {
-    this(new OneSocket(new DefaultJedisSocketFactory(address, config), progress), config);
+  NonReconnectingConnection(
+      HostAndPort address, JedisClientConfig config, @Nullable Progress progress) {
+    this(new SingleSocketFactory(new DefaultJedisSocketFactory(address, config), progress), config);
   }
 
-  private OnceConnection(OneSocket socket, JedisClientConfig config) {
+  private NonReconnectingConnection(SingleSocketFactory socket, JedisClientConfig config) {
     super(socket, config);
     this.socket = socket;
   }
@@ -45,13 +46,13 @@ final class OnceConnection extends Connection {
   }
 
   static boolean isRetired(Connection connection) {
-    return connection instanceof OnceConnection own && own.retired;
+    return connection instanceof NonReconnectingConnection own && own.retired;
   }
 
   /** Closes a connection without flushing, from any thread. */
   static void abort(Connection connection) {
     try {
-      if (connection instanceof OnceConnection own) {
+      if (connection instanceof NonReconnectingConnection own) {
         own.setBroken();
         requireNonNull(own.socket.opened).close();
       } else {
@@ -59,17 +60,17 @@ final class OnceConnection extends Connection {
         connection.forceDisconnect();
       }
     } catch (IOException e) {
-      System.getLogger(OnceConnection.class.getPackageName())
+      System.getLogger(NonReconnectingConnection.class.getPackageName())
           .log(System.Logger.Level.DEBUG, "a connection did not close", e);
     }
   }
 
-  private static final class OneSocket implements JedisSocketFactory {
+  private static final class SingleSocketFactory implements JedisSocketFactory {
     private final JedisSocketFactory factory;
     private final @Nullable Progress progress;
     private volatile @Nullable Socket opened;
 
-    OneSocket(JedisSocketFactory factory, @Nullable Progress progress) {
+    SingleSocketFactory(JedisSocketFactory factory, @Nullable Progress progress) {
       this.factory = factory;
       this.progress = progress;
     }

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Receives a lock's release notifications, and wakes this process when it is next in the queue. */
-final class LeaseLine implements HintSubscription {
+final class LeaseQueue implements HintSubscription {
   /*
    * A release publishes the queue of waiting processes. The first one requests the lock right away.
    * It may have died or given up, so the others try too if no further notification arrives. Their
@@ -28,57 +28,57 @@ final class LeaseLine implements HintSubscription {
    * new lease, even if another process has won. If the queue is lost with a process or a request,
    * later requests rebuild it.
    */
-  static final int PLACE = 9;
+  static final int ENTRY_LENGTH = 9;
 
-  private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final int STEPS_MAX = 25;
+  private static final long DELAY_PER_POSITION_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int MAX_DELAY_POSITIONS = 25;
   private static final Environment.Timer NO_TIMER = () -> {};
 
   private final Environment environment;
-  private final String place;
-  private final Runnable onHint;
-  private final Consumer<LeaseLine> onClose;
+  private final String ownEntry;
+  private final Runnable wakeUp;
+  private final Consumer<LeaseQueue> onClose;
   private final HintSubscription subscription;
 
   private final ShortLock lock = new ShortLock();
 
   // Guarded by the lock. Both hold the queue from this process onward: one for the next request,
   // and one that is appended to it when the delay ends.
-  private String turn = "";
-  private String later = "";
-  private boolean due;
-  private long dueNanos;
+  private String queueToSend = "";
+  private String queueAfterDelay = "";
+  private boolean wakeUpPending;
+  private long wakeUpNanos;
   private Environment.Timer timer = NO_TIMER;
   private boolean closed;
 
   /**
    * Subscribes to the lock's channel.
    *
-   * @param place this process's entry in the queue
-   * @param onHint runs when this process should request the lock
+   * @param ownEntry this process's entry in the queue
+   * @param wakeUp runs when this process should request the lock
    * @param subscribe subscribes the given consumer to the channel
    */
-  LeaseLine(
+  LeaseQueue(
       Environment environment,
-      String place,
-      Runnable onHint,
-      Consumer<LeaseLine> onClose,
+      String ownEntry,
+      Runnable wakeUp,
+      Consumer<LeaseQueue> onClose,
       Function<Consumer<byte[]>, HintSubscription> subscribe) {
     this.environment = environment;
-    this.place = place;
-    this.onHint = onHint;
+    this.ownEntry = ownEntry;
+    this.wakeUp = wakeUp;
     this.onClose = onClose;
-    this.subscription = subscribe.apply(this::heard);
+    this.subscription = subscribe.apply(this::onMessage);
   }
 
   /** Creates a random queue entry that identifies this process. Collisions are very unlikely. */
-  static String newPlace(Environment environment) {
+  static String newEntry(Environment environment) {
     return HexFormat.of().toHexDigits((int) environment.randomLong()) + ",";
   }
 
-  private void heard(byte[] message) {
-    String line = new String(message, ISO_8859_1);
-    int at = line.indexOf(place);
+  private void onMessage(byte[] message) {
+    String queue = new String(message, ISO_8859_1);
+    int at = queue.indexOf(ownEntry);
     lock.lock();
     try {
       if (closed) {
@@ -86,45 +86,47 @@ final class LeaseLine implements HintSubscription {
       }
       if (at == 0) {
         // Processes from an earlier queue that was not sent yet stay in front.
-        turn = joined(turn, line);
-        later = "";
-        due = false;
+        queueToSend = merge(queueToSend, queue);
+        queueAfterDelay = "";
+        wakeUpPending = false;
       } else {
-        later = at < 0 ? "" : line.substring(at);
-        if (at > 0 || !due) {
-          int steps = (at < 0 ? line.length() : at) / PLACE;
-          dueNanos = environment.nanoTime() + STEP_NANOS * Math.max(1, Math.min(steps, STEPS_MAX));
-          due = true;
-          arm();
+        queueAfterDelay = at < 0 ? "" : queue.substring(at);
+        if (at > 0 || !wakeUpPending) {
+          int steps = (at < 0 ? queue.length() : at) / ENTRY_LENGTH;
+          wakeUpNanos =
+              environment.nanoTime()
+                  + DELAY_PER_POSITION_NANOS * Math.max(1, Math.min(steps, MAX_DELAY_POSITIONS));
+          wakeUpPending = true;
+          startTimer();
         }
         return;
       }
     } finally {
       lock.unlock();
     }
-    onHint.run();
+    wakeUp.run();
   }
 
   /** Appends one queue to another, skipping duplicates. */
-  private static String joined(String front, String behind) {
-    StringBuilder line = new StringBuilder(front);
-    for (int i = 0; i + PLACE <= behind.length(); i += PLACE) {
-      String one = behind.substring(i, i + PLACE);
-      if (line.indexOf(one) < 0) {
-        line.append(one);
+  private static String merge(String front, String behind) {
+    StringBuilder queue = new StringBuilder(front);
+    for (int i = 0; i + ENTRY_LENGTH <= behind.length(); i += ENTRY_LENGTH) {
+      String one = behind.substring(i, i + ENTRY_LENGTH);
+      if (queue.indexOf(one) < 0) {
+        queue.append(one);
       }
     }
-    return line.toString();
+    return queue.toString();
   }
 
   /** Starts the timer unless it is running. It rechecks the due time when it fires. */
-  private void arm() {
+  private void startTimer() {
     if (timer == NO_TIMER) {
       try {
-        timer = environment.schedule(this::tick, dueNanos - environment.nanoTime());
+        timer = environment.schedule(this::tick, wakeUpNanos - environment.nanoTime());
       } catch (RejectedExecutionException e) {
         // The timer is shut down, so no waiters are left.
-        due = false;
+        wakeUpPending = false;
       }
     }
   }
@@ -133,28 +135,28 @@ final class LeaseLine implements HintSubscription {
     lock.lock();
     try {
       timer = NO_TIMER;
-      if (closed || !due) {
+      if (closed || !wakeUpPending) {
         return;
       }
-      if (dueNanos - environment.nanoTime() > 0) {
-        arm();
+      if (wakeUpNanos - environment.nanoTime() > 0) {
+        startTimer();
         return;
       }
-      due = false;
-      turn = joined(turn, later);
-      later = "";
+      wakeUpPending = false;
+      queueToSend = merge(queueToSend, queueAfterDelay);
+      queueAfterDelay = "";
     } finally {
       lock.unlock();
     }
-    onHint.run();
+    wakeUp.run();
   }
 
   /** Removes and returns the queue to send with a request. Empty unless this process was woken. */
-  String takeTurn() {
+  String takeQueue() {
     lock.lock();
     try {
-      String mine = turn;
-      turn = "";
+      String mine = queueToSend;
+      queueToSend = "";
       return mine;
     } finally {
       lock.unlock();

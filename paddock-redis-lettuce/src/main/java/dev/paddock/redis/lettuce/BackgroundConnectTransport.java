@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * at startup. Commands wait for the first attempt. If that fails, they fail immediately and unsent
  * until a later attempt succeeds.
  */
-final class LateTransport implements RedisTransport {
+final class BackgroundConnectTransport implements RedisTransport {
   private final String address;
   private final Opening<RedisTransport> opening;
   private final Runnable onClosed;
@@ -37,7 +37,7 @@ final class LateTransport implements RedisTransport {
    * @param connecting opens the transport; blocks, and runs on the environment's executor
    * @param onClosed runs once, after the connection was closed
    */
-  LateTransport(
+  BackgroundConnectTransport(
       String address,
       Environment environment,
       Supplier<? extends RedisTransport> connecting,
