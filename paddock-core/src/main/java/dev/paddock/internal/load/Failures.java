@@ -62,7 +62,13 @@ public final class Failures {
           // Pools and Spring report a refused login with the types above.
           new Rule(false, cause -> sqlState(cause) instanceof String s && s.startsWith("28")),
 
-          // HTTP pools
+          // MongoDB
+          counts("com.mongodb.MongoExecutionTimeoutException"), // maxTimeMS
+          counts("com.mongodb.MongoSocketReadTimeoutException"),
+          counts("com.mongodb.MongoTimeoutException"), // timeoutMS, the pool, server selection
+
+          // HTTP clients and their pools
+          counts("java.io.InterruptedIOException", Failures::isOkHttpCallTimeout),
           counts("org.apache.hc.core5.http.ConnectionRequestTimeoutException"),
           counts("org.apache.http.conn.ConnectTimeoutException"),
           counts("reactor.netty.internal.shaded.reactor.pool.PoolAcquirePendingLimitException"),
@@ -148,6 +154,14 @@ public final class Failures {
     }
     StackTraceElement[] trace = cause.getStackTrace();
     return trace.length > 0 && trace[0].getClassName().endsWith(".pool2.impl.GenericObjectPool");
+  }
+
+  /** Checks where the exception was created, because OkHttp uses the same type for interrupts. */
+  private static boolean isOkHttpCallTimeout(Throwable failure) {
+    StackTraceElement[] trace = failure.getStackTrace();
+    return trace.length > 0
+        && trace[0].getClassName().startsWith("okhttp3.")
+        && trace[0].getMethodName().equals("timeoutExit");
   }
 
   /**

@@ -14,10 +14,12 @@ import feign.Request;
 import feign.RequestLine;
 import feign.Retryer;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import okhttp3.OkHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.client.ClientHttpRequestFactory;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
@@ -213,6 +216,36 @@ final class HttpOverloadIT {
   void readTimeout_isAnOverload(Client client) {
     assertThat(failure(client, "silent", Duration.ofMillis(100)))
         .matches(failure -> Failures.isOverload(failure, List.of()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"silent", "endless"})
+  void callTimeoutOfOkHttp_isAnOverload(String path) {
+    assertThat(okHttpFailure(path, Duration.ofMillis(200)))
+        .isExactlyInstanceOf(InterruptedIOException.class)
+        .matches(failure -> Failures.isOverload(failure, List.of()));
+  }
+
+  @Test
+  void interruptedCallOfOkHttp_hasTheSameType_butIsNoOverload() {
+    Thread.currentThread().interrupt();
+    Throwable thrown = okHttpFailure("silent", Duration.ofMinutes(1));
+    Thread.interrupted();
+
+    assertThat(thrown)
+        .isExactlyInstanceOf(InterruptedIOException.class)
+        .matches(failure -> !Failures.isOverload(failure, List.of()));
+  }
+
+  private static Throwable okHttpFailure(String path, Duration callTimeout) {
+    var client = new OkHttpClient.Builder().callTimeout(callTimeout).build();
+    var request = new okhttp3.Request.Builder().url(url(path)).build();
+    return catchThrowable(
+        () -> {
+          try (var response = client.newCall(request).execute()) {
+            response.peekBody(1).close();
+          }
+        });
   }
 
   @ParameterizedTest
