@@ -9,7 +9,8 @@ import java.util.List;
 
 /**
  * Checks that the canary, a long-lived value that is never invalidated, is not reported missing. A
- * lookup during a fault must throw instead, unless the servers may have lost data.
+ * lookup during a fault must throw instead, unless the servers may have lost data. The report calls
+ * this check "anchor".
  */
 final class AnchorCheck {
   private AnchorCheck() {}

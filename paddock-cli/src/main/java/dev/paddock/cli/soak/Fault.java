@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The faults that the soak test injects. */
+/**
+ * The faults that the soak test injects. Server faults target Redis primaries, never the database.
+ */
 enum Fault {
   /** Pauses a worker with SIGSTOP, and resumes it later. */
   WORKER_STOP(false, "worker stopped"),
