@@ -96,7 +96,7 @@ public final class AdviseCommand implements Callable<Integer> {
       converter = Mode.Converter.class,
       description =
           "native (Paddock's own cache), adopted (also for cache-aside) or coordinated. Default:"
-              + " what --metrics shows, else native.")
+              + " native, or adopted if --metrics has no counter of stale reads.")
   private @Nullable Mode mode;
 
   @Option(
@@ -134,6 +134,7 @@ public final class AdviseCommand implements Callable<Integer> {
       description = {
         "Read the rate and load times from one process's Prometheus or OpenMetrics"
             + " scrape (paddock-micrometer); - for standard input. Other options override it."
+            + " The rate is that process's average times --processes, so your peak is higher."
       })
   private @Nullable String metrics;
 
@@ -162,7 +163,11 @@ public final class AdviseCommand implements Callable<Integer> {
       })
   private @Nullable Double share;
 
-  @Option(names = "--json", description = "Print one JSON object instead of text.")
+  @Option(
+      names = "--json",
+      description =
+          "Print JSON with the fields given, expected, recommended and remarks."
+              + " Times are in seconds, and a setting that does not apply is 0.")
   private boolean json;
 
   private PrintWriter out() {
@@ -217,7 +222,7 @@ public final class AdviseCommand implements Callable<Integer> {
                 + "\" has completed yet, or histograms are off: pass --load-p50");
       }
     } else if (cache != null || over != null || share != null) {
-      throw wrong("--cache, --over and --share go with --metrics");
+      throw wrong("--cache, --over and --share require --metrics");
     }
     double loadP50 = given("--load-p50", p50, p50Seen);
     double loadP99 = p99 != null ? p99 : Math.max(loadP50, Double.isNaN(p99Seen) ? 0 : p99Seen);
@@ -261,7 +266,9 @@ public final class AdviseCommand implements Callable<Integer> {
     Collection<String> all = scrape.caches();
     if (all.isEmpty()) {
       throw wrong(
-          "--metrics: " + metrics + " has no paddock_read_total: is paddock-micrometer on?");
+          "--metrics: "
+              + metrics
+              + " has no paddock_read_total: is paddock-micrometer on the class path?");
     }
     if (cache == null && all.size() > 1) {
       throw wrong("--metrics: choose a --cache: there are " + String.join(", ", all));
@@ -281,7 +288,7 @@ public final class AdviseCommand implements Callable<Integer> {
     double uptime = scrape.uptime();
     double seconds = over != null ? over : uptime;
     if (!(seconds > 0)) {
-      throw wrong("--metrics: " + metrics + " has no process_uptime_seconds: give --over");
+      throw wrong("--metrics: " + metrics + " has no process_uptime_seconds: pass --over");
     }
     double reads = scrape.reads(name);
     if (!(reads > 0)) {

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** Implements the {@code paddock cache} command. */
 @Command(
     name = "cache",
-    description = {"Inspects, invalidates and watches cached values.", ""},
+    description = {"Inspects, invalidates and watches values in Paddock's own caches.", ""},
     footer = {
       "",
       "Examples:",

@@ -9,6 +9,7 @@ import dev.paddock.CacheBuilder;
 import dev.paddock.Codecs;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Screen;
 import dev.paddock.cli.tool.Spans;
@@ -29,8 +30,10 @@ import picocli.CommandLine.Parameters;
           + " and near caches are notified.",
       "",
       "--tag and --all set an invalidation timestamp, like invalidateTag"
-          + " and clear. Only caches built with tagLag check it. --all --delete works"
-          + " without tagLag: it scans for the values and invalidates each one.",
+          + " and clear. Only caches built with tagLag check it, so the command prints"
+          + " \"invalidated\" only if the stored values show that. --all --delete works"
+          + " without tagLag: it scans the keyspace several times and invalidates each value. A near cache may"
+          + " keep a value that Redis no longer had until its nearTimeToLive ends.",
       ""
     },
     footer = {
@@ -44,7 +47,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit code: 0 on success; 1 if you declined, nothing is stored, the values are Spring's, or the",
       "scan was incomplete; 3 if Redis is unreachable or timed out (the outcome is then unknown);",
-      "64 for invalid arguments."
+      "64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -66,10 +70,10 @@ final class CacheInvalidateCommand implements Callable<Integer> {
 
   @Mixin private CacheOptionsMixin options = new CacheOptionsMixin();
 
-  @Option(names = "--tag", paramLabel = "TAG", description = "all values that have the tag")
+  @Option(names = "--tag", paramLabel = "TAG", description = "invalidate all values with this tag")
   private @Nullable String tag;
 
-  @Option(names = "--all", description = "all values of the cache; asks for confirmation")
+  @Option(names = "--all", description = "invalidate the whole cache; asks for confirmation")
   private boolean all;
 
   @Option(
@@ -105,7 +109,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Spans.class,
       description =
-          "block loads for this long, for a lagging source; the cache's holdOff (default: none)")
+          "block loads for this long so that a lagging database can catch up, like holdOff (default: none)")
   private @Nullable Duration holdOff;
 
   @Option(
@@ -164,13 +168,13 @@ final class CacheInvalidateCommand implements Callable<Integer> {
       throw options.refused("specify exactly one of KEY, --tag TAG and --all");
     }
     if (key == null && (stale || holdOff != null)) {
-      throw options.refused("--stale and --hold-off are for a KEY");
+      throw options.refused("--stale and --hold-off require a KEY");
     }
     if (delete && !all) {
-      throw options.refused("--delete goes with --all");
+      throw options.refused("--delete requires --all");
     }
     if (keysWithColons && !delete) {
-      throw options.refused("--keys-with-colons goes with --all --delete");
+      throw options.refused("--keys-with-colons requires --all --delete");
     }
     if (scanKeys != null && scanKeys < 1) {
       throw options.refused("--scan-keys: must be at least 1, is " + scanKeys);
@@ -307,7 +311,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
   private static String unsure(KeySpace.Found found) {
     String why =
         found.failure() == null
-            ? "which none of the scanned values shows"
+            ? "and none of the scanned values shows that it was"
             : "which is unknown because its values could not be scanned (" + found.failure() + ")";
     return "It applies only if the cache was built with tagLag, "
         + why
@@ -316,7 +320,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
 
   private static String question(String name, KeySpace.Found found) {
     return found.tagged()
-        ? "Invalidate all values of " + name + "? Each is loaded again."
+        ? "Invalidate all values of " + name + "? Each will have to be reloaded."
         : "Set an invalidation timestamp for all values of " + name + "? " + unsure(found);
   }
 
@@ -330,11 +334,12 @@ final class CacheInvalidateCommand implements Callable<Integer> {
               + survey.withColons().text()
               + " may belong to other caches. If so, name one of them, with --prefix "
               + name
-              + ": or what else stands before its name; if all are of this cache, add"
+              + ": or its full prefix. If they all belong to this cache, add"
               + " --keys-with-colons");
     }
     if (!agreed(
-        screen, "Delete " + survey.all().text() + " of " + name + "? Each is loaded again.")) {
+        screen,
+        "Delete " + survey.all().text() + " of " + name + "? Each will have to be reloaded.")) {
       return told(screen, Outcome.DECLINED, null, "not invalidated");
     }
     KeySpace.Deleted deleted = keys.delete(limit, screen);
@@ -343,7 +348,7 @@ final class CacheInvalidateCommand implements Callable<Integer> {
         .append(deleted.values())
         .append(deleted.values() == 1 ? " value deleted" : " values deleted");
     if (deleted.loads() > 0) {
-      text.append("; what is being loaded for ")
+      text.append("; the values being loaded for ")
           .append(deleted.loads())
           .append(deleted.loads() == 1 ? " more key" : " more keys")
           .append(" will not be stored");

@@ -6,6 +6,7 @@ package dev.paddock.cli.cache;
 
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -29,7 +30,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit code: 0 if a fresh or stale value is stored, 1 if none is, 2 if it is"
           + " not a Paddock value,",
-      "3 if Redis is unreachable, 64 for invalid arguments."
+      "3 if Redis is unreachable, 64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -45,7 +47,10 @@ final class CacheShowCommand implements Callable<Integer> {
 
   @Mixin private CacheOptionsMixin options = new CacheOptionsMixin();
 
-  @Option(names = "--json", description = "print JSON instead of text")
+  @Option(
+      names = "--json",
+      description =
+          "print JSON; outdatedBy lists invalidated tags, and cleared reports a cleared cache")
   private boolean json;
 
   @Override

@@ -7,6 +7,7 @@ package dev.paddock.cli.cache;
 import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Screen;
 import dev.paddock.cli.tool.Spans;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Parameters;
           + " key, prints the puts and invalidations of the whole cache.",
       "",
       "Uses pub/sub and polling, so it can miss a load that starts and ends between two polls.",
+      "Without a key, it detects the outages of only one master of a cluster.",
       ""
     },
     footer = {
@@ -47,7 +49,8 @@ import picocli.CommandLine.Parameters;
       "  ./paddock cache watch posts --for 10m --json",
       "",
       "Exit code: 0 when --for elapses, 130 after Ctrl-C, 3 if Redis is unreachable at the start,",
-      "64 for invalid arguments."
+      "64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,

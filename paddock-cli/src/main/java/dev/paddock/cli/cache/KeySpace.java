@@ -110,8 +110,8 @@ final class KeySpace {
     /** Suggests why no values were found. */
     String doubt(String cache) {
       return elsewhere == null
-          ? "no value of such a cache is stored: check the name, and --prefix"
-          : "no value of such a cache is stored, but there are some of "
+          ? "no values were found for this cache: check the name and --prefix"
+          : "no values were found for this cache, but some exist for "
               + elsewhere
               + cache
               + ": "
@@ -281,7 +281,8 @@ final class KeySpace {
         complete &= delete(master, limit, began, counts, screen);
       }
     } catch (PaddockException | RedisException e) {
-      screen.complain("stopped after " + counts[0] + " values: run it again for the others");
+      screen.complain(
+          "stopped after " + counts[0] + " values: run the command again to delete the rest");
       throw e;
     } finally {
       screen.endProgress();
@@ -375,7 +376,7 @@ final class KeySpace {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException known
           ? known
-          : new StoreException("a command has failed", e, true);
+          : new StoreException("a Redis command failed", e, true);
     } catch (TimeoutException e) {
       throw new StoreException("no answer within " + timeout.toMillis() + " ms", e, true);
     }

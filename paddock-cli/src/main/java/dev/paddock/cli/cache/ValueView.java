@@ -132,7 +132,7 @@ record ValueView(
             : "stale for " + span(nowMillis - soft);
     // Only caches with tagLag store tags and check invalidation timestamps.
     String caveat =
-        entry.tags().isEmpty() ? " if that was built with tagLag; else it is still served" : "";
+        entry.tags().isEmpty() ? " if the cache uses tagLag; otherwise it is still served" : "";
     return what
         + age
         + (outdatedBy().isEmpty() ? "" : ", and outdated by " + barrierNames() + caveat);
@@ -166,16 +166,16 @@ record ValueView(
     String degraded =
         lease.degradedOwner() == null
             ? ""
-            : "; one degraded load beside it, by " + lease.degradedOwner();
+            : "; a degraded load is also running, owned by " + lease.degradedOwner();
     if (lease.isLive(nowMillis)) {
       long left = lease.deadlineMillis() - nowMillis;
       if (lease.owner() == null) {
         return "failure backoff (coolDown): no load may start for another " + span(left);
       }
       return lease.owner()
-          + " loads: granted or renewed "
+          + " is loading: lease granted or renewed "
           + span(lease.length().toMillis() - left)
-          + " ago, for another "
+          + " ago, valid for another "
           + span(left)
           + waits
           + degraded;
@@ -186,8 +186,7 @@ record ValueView(
             + lease.owner()
             + " expired "
             + span(nowMillis - lease.deadlineMillis())
-            + " ago (it died, or is slow: its fill still"
-            + " counts)";
+            + " ago (the loader died or is slow; its value can still be stored)";
   }
 
   private static String span(long millis) {
@@ -281,7 +280,7 @@ record ValueView(
           screen,
           "stored by",
           entry.epoch() == StoredEntry.NO_EPOCH
-              ? "put, or made stale by hand: no epoch"
+              ? "put, or expired manually (no epoch)"
               : String.format(
                   Locale.ROOT, "a fill, lease %d of the epoch %016x", entry.seq(), entry.epoch()));
       line(

@@ -31,7 +31,8 @@ import picocli.CommandLine.Spec;
     name = "demo",
     description = {
       "Compares hand-written recipes with Paddock when callers in several JVMs all"
-          + " read one expired key. Results are grouped by workload.",
+          + " read one expired key. Results are comparable only within a workload."
+          + " If the machine stalls, an experiment is tried up to five times.",
       ""
     },
     footer = {
@@ -151,7 +152,7 @@ public final class DemoCommand implements Callable<Integer> {
       paramLabel = "URI",
       description =
           "use this Redis instead of starting one; keys start with paddock-demo: and are"
-              + " removed afterwards")
+              + " removed afterwards, and no server faults are injected")
   private @Nullable String redis;
 
   @Option(names = "--json", description = "print JSON instead of the table")
@@ -242,8 +243,7 @@ public final class DemoCommand implements Callable<Integer> {
     int repeatCount = number("--repeat", repeat, 1, 100);
     if (redis != null && topology != null) {
       throw refused(
-          "--topology says which servers to start, and --redis which to use instead: leave one of"
-              + " them out");
+          "--topology and --redis are mutually exclusive: the first starts servers, the second uses yours");
     }
     return new Settings(
         processCount,

@@ -167,7 +167,7 @@ record FreeRun(Strategy strategy, Fault fault) implements Experiment {
         harm = new Harm(0, 0, killed);
       }
       case CLOCK_JUMP -> jump(stage, pastLeaseMillis);
-      case NONE -> throw new IllegalStateException("left out above");
+      case NONE -> throw new IllegalStateException("handled above");
     }
     return harm;
   }

@@ -47,7 +47,7 @@ final class RedisAddress {
       Paddock.newBuilder().store(uri).connectTimeout(limit).build().close();
     } catch (StoreException e) {
       throw new DemoException(
-          "the Redis that was started here did not answer within "
+          "the demo's own Redis did not answer within "
               + limit.toSeconds()
               + " s: this machine is too busy; try again",
           e);

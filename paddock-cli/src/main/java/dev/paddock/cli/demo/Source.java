@@ -31,11 +31,11 @@ final class Source {
     private static final long serialVersionUID = 1;
 
     AggregationException() {
-      super("the aggregation failed: the votes can't be read");
+      super("simulated query failure");
     }
 
     AggregationException(TimeoutException cause) {
-      super("the aggregation timed out", cause);
+      super("simulated query timeout", cause);
     }
   }
 

@@ -88,21 +88,21 @@ final class Stage {
     if (servers instanceof OwnServers.WithStandIns found) {
       return found;
     }
-    throw new DemoException("no server can be killed here");
+    throw new DemoException("this topology does not support failover");
   }
 
   OwnServers.WithSlots serversWithSlots() {
     if (servers instanceof OwnServers.WithSlots found) {
       return found;
     }
-    throw new DemoException("no slot can be moved here");
+    throw new DemoException("this topology has no slots to migrate");
   }
 
   OwnServers.WithClock serverWithClock() {
     if (servers instanceof OwnServers.WithClock found) {
       return found;
     }
-    throw new DemoException("no server's clock can be moved here");
+    throw new DemoException("this server has no adjustable clock");
   }
 
   /** Restarts the killed servers and sends their new PIDs to the workers. */

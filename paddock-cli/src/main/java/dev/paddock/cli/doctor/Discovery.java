@@ -55,11 +55,11 @@ final class Discovery {
   private enum Part {
     PRIMARY("check the address and that Redis is running"),
     REPLICA(
-        "nothing fails meanwhile. Managed services often hide replicas; otherwise"
+        "Paddock works without it. Managed services often hide replicas; otherwise"
             + " check that it is running"),
     NODE("start it or check its log: its slots are unavailable until a replica takes over"),
     SEED("start it, or remove it from the URI"),
-    VOTER("start it, or look at its log: leases are granted as long as a majority votes");
+    VOTER("start it, or check its log: leases are granted as long as a majority votes");
 
     private final String advice;
 
@@ -180,10 +180,10 @@ final class Discovery {
         judge.fault(
             "sentinel",
             address,
-            "it knows no primary \"" + name + "\"",
+            "it does not monitor a primary named \"" + name + "\"",
             "check the name after '#' in the URI, and the Sentinel's configuration");
       } catch (RedisException e) {
-        judge.fault("sentinel", address, "it does not answer in time", "look at its log");
+        judge.fault("sentinel", address, "it does not answer in time", "check its log");
       }
     }
     if (primaries.size() > 1) {
@@ -200,7 +200,7 @@ final class Discovery {
           judge.fault(
               "sentinel",
               entry.address(),
-              "the Sentinels name it as the primary, and it is a replica",
+              "the Sentinels report it as the primary, but it is a replica",
               "a failover is in progress: retry in a minute");
         }
         findReplicas(entry, primary);
@@ -216,10 +216,9 @@ final class Discovery {
     int all = 1 + Integer.parseInt(known.getOrDefault("num-other-sentinels", "0"));
     int quorum = Integer.parseInt(known.getOrDefault("quorum", "0"));
     int majority = all / 2 + 1;
-    String text = all + " Sentinels watch over it, quorum " + quorum;
+    String text = all + " Sentinels monitor the primary, quorum " + quorum;
     if (known.getOrDefault("flags", "").contains("down")) {
-      judge.fault(
-          "sentinel", address, "it reports the primary as down", "look at the primary's log");
+      judge.fault("sentinel", address, "it reports the primary as down", "check the primary's log");
     }
     if (all < 3) {
       judge.add(
@@ -246,8 +245,8 @@ final class Discovery {
         judge.fault(
             "sentinel",
             address,
-            "the replica " + replica.getOrDefault("name", "") + " has no link to the primary",
-            "look at its log");
+            "the replica " + replica.getOrDefault("name", "") + " is disconnected from the primary",
+            "check its log");
       }
     }
   }
@@ -309,8 +308,8 @@ final class Discovery {
         judge.fault(
             "cluster",
             address,
-            "the cluster knows no address of it",
-            "introduce it again (CLUSTER MEET), or remove it (CLUSTER FORGET)");
+            "the cluster has no address for this node",
+            "add it again (CLUSTER MEET), or remove it (CLUSTER FORGET)");
       } else if (uri != null && !myself && !address.equals(entry.address())) {
         Open unused =
             visit(
@@ -355,8 +354,7 @@ final class Discovery {
               new NodeFacts(address, info, config, clock, null, List.of(), scripts(connection)));
       Open before = open.putIfAbsent(uri, one);
       if (before != null) {
-        judge.fault(
-            "redlock", address, "it is named twice", "name each server once: it has one vote");
+        judge.fault("redlock", address, "it is listed twice", "list each server only once");
       }
       return one;
     } catch (PaddockException e) {
@@ -369,7 +367,7 @@ final class Discovery {
           part.unreachable(
               address,
               "it does not answer within " + settings.timeout().toMillis() + " ms",
-              "look at its log and load, or raise --timeout"));
+              "check its log and load, or raise --timeout"));
       return null;
     }
   }
@@ -384,7 +382,7 @@ final class Discovery {
     } catch (RedisCommandExecutionException e) {
       String answer = String.valueOf(e.getMessage());
       if (!answer.startsWith("NOPERM") && !answer.contains("unknown command")) {
-        judge.fault("connection", address, answer, "look at its log");
+        judge.fault("connection", address, answer, "check its log");
       }
       return Map.of();
     }
@@ -398,9 +396,9 @@ final class Discovery {
     judge.fault(
         "role",
         address,
-        "it is a Sentinel, which keeps no data"
+        "it is a Sentinel, which stores no data"
             + (names.isEmpty() ? "" : "; it watches " + String.join(", ", names)),
-        "name it by redis-sentinel://"
+        "connect with redis-sentinel://"
             + address
             + "/0#"
             + (names.isEmpty() ? "name-of-the-primary" : names.get(0)));

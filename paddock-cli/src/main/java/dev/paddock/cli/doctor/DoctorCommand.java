@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
       "Checks a Redis deployment for problems that affect caches and leases, and"
           + " prints the minimal ACL. Runs a real fill, invalidation, notification and"
           + " lease on short-lived keys under <prefix>paddock-doctor:, unless --read-only"
-          + " is set.",
+          + " is set. The lease advances one fencing counter. Run it as the application's Redis user.",
       ""
     },
     footer = {
@@ -49,7 +49,8 @@ import picocli.CommandLine.Spec;
       "  PADDOCK_REDIS_PASSWORD=... ./paddock doctor --redis rediss://host:6380 --user shop",
       "",
       "Exit code: 0 if healthy, 1 for warnings, 2 for faults, 64 for invalid arguments.",
-      "docs/reference/cli.md explains each check."
+      "An unreachable Redis is a fault, and a check whose command is denied is a warning.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -89,7 +90,9 @@ public final class DoctorCommand implements Callable<Integer> {
 
   @Option(
       names = "--print-acl",
-      description = "print only the minimal ACL for the chosen features; needs no server")
+      description =
+          "print only the minimal ACL for the chosen features, without a password;"
+              + " needs no server")
   private boolean printAcl;
 
   @Option(
@@ -97,7 +100,7 @@ public final class DoctorCommand implements Callable<Integer> {
       paramLabel = "TIME",
       defaultValue = "1m",
       converter = Spans.class,
-      description = "longestLease of the Redlock's clients (default: ${DEFAULT-VALUE})")
+      description = "must match the Redlock's longestLease (default: ${DEFAULT-VALUE})")
   private Duration longestLease = Duration.ofMinutes(1);
 
   @Option(

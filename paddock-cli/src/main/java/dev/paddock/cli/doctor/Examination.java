@@ -208,7 +208,7 @@ final class Examination {
           "latency",
           one.address(),
           "no answer to PING within " + settings.timeout().toMillis() + " ms",
-          "look at SLOWLOG, the load and the network");
+          "check SLOWLOG, the load and the network");
     }
     return new NodeFacts(
         facts.address(),
@@ -240,7 +240,7 @@ final class Examination {
     try {
       later = Discovery.clock(one.connection());
     } catch (RedisException e) {
-      judge.fault("connection", one.address(), "it stopped responding", "look at its log and load");
+      judge.fault("connection", one.address(), "it stopped responding", "check its log and load");
     }
     return new NodeFacts(
         facts.address(),
@@ -306,8 +306,7 @@ final class Examination {
         judge.add(Finding.ok("redlock", "", text));
       }
     } catch (IllegalArgumentException | PaddockException e) {
-      judge.fault(
-          "redlock", "", String.valueOf(e.getMessage()), "name 3 to 31 servers, each of them once");
+      judge.fault("redlock", "", String.valueOf(e.getMessage()), "list 3 to 31 distinct servers");
     }
   }
 }

@@ -81,7 +81,7 @@ enum Feature {
 
     if (redlock) {
       if (chosen.contains(CACHE)) {
-        throw new IllegalArgumentException("a Redlock keeps leases and no values");
+        throw new IllegalArgumentException("a Redlock stores only leases, not cached values");
       }
       chosen.remove(LEASES);
     }

@@ -134,12 +134,12 @@ final class Judge {
               + ":"
               + node.text("master_port")
               + ": all writes fail",
-          "name the primary, or the Sentinels (redis-sentinel://)");
+          "connect to the primary or the Sentinels (redis-sentinel://)");
     } else if (redlock && node.isCluster()) {
       fault(
           "role",
           node.address(),
-          "a node of a cluster can't be a server of a Redlock",
+          "a cluster node cannot be part of a Redlock",
           "use independent standalone primaries");
     } else if (redlock && node.number("connected_slaves", 0) > 0) {
       warn(
@@ -201,15 +201,15 @@ final class Judge {
     }
     String from = replica.text("master_host") + ":" + replica.text("master_port");
     if (replica.text("master_link_status").equals("up")) {
-      ok("replica", replica.address(), "has its link to " + from);
+      ok("replica", replica.address(), "connected to " + from);
     } else {
       fault(
           "replica",
           replica.address(),
-          "has no link to its primary "
+          "is disconnected from its primary "
               + from
               + (replica.number("master_sync_in_progress", 0) == 1 ? " (sync in progress)" : ""),
-          "look at its log; check masterauth, masteruser and the network");
+          "check its log; check masterauth, masteruser and the network");
     }
   }
 
@@ -240,7 +240,7 @@ final class Judge {
       fault(
           "persistence",
           address,
-          "the last attempt to write to the disk has failed: Redis refuses writes (MISCONF)",
+          "the last write to disk failed: Redis refuses writes (MISCONF)",
           "check its log, free disk space and the permissions of its data directory");
     }
     if (appends) {
@@ -251,7 +251,7 @@ final class Judge {
           "append-only file"
               + (sync.isEmpty() ? "" : " (appendfsync " + sync + ")")
               + (leases && !redlock && !sync.equals("always")
-                  ? ": a crash loses leases of the last second"
+                  ? ": a crash can lose the most recent leases"
                   : ""));
     } else if (snapshots && caches) {
       warn(
@@ -270,7 +270,7 @@ final class Judge {
           "persistence",
           address,
           (snapshots ? "snapshots only" : save == null ? "no append-only file" : "none")
-              + ": a restart loses leases, and a second holder appears",
+              + ": a restart loses leases, which allows a second holder",
           lockAdvice("set appendonly yes, or check fencing tokens at the resource"));
     } else if (save == null) {
       warn(
@@ -367,15 +367,15 @@ final class Judge {
           "latency",
           node.address(),
           text,
-          "that is beyond the commandTimeout of "
+          "this exceeds the commandTimeout of "
               + Spans.text(commandTimeout)
-              + ": caches work without protection then; look at SLOWLOG, the load and the network");
+              + ", so caches lose their protection; check SLOWLOG, the load and the network");
     } else if (p99 >= commandTimeout.toNanos() / LATENCY_PART) {
       warn(
           "latency",
           node.address(),
           text,
-          "look at SLOWLOG, the load and the network; keep commandTimeout far above it");
+          "check SLOWLOG, the load and the network; keep commandTimeout far above it");
     } else {
       ok("latency", node.address(), text);
     }
@@ -393,7 +393,7 @@ final class Judge {
         cached
             + " of Paddock's "
             + StoredForm.scripts().size()
-            + " are cached; others are sent with their first use";
+            + " are cached; the rest are sent on first use";
     if (all > SCRIPTS_MANY) {
       warn(
           "scripts",
@@ -433,15 +433,15 @@ final class Judge {
               + " longer than any lease: "
               + String.join(", ", keys.tooLong()),
           redlock
-              ? "check --longest-lease against that of the application; else find who set the TTL"
-              : "find who set the TTL; the server's clock may have been set back");
+              ? "check --longest-lease against the application's setting, or find out what set the TTL"
+              : "find out what set the TTL; the server's clock may have been set back");
     }
     if (!keys.foreign().isEmpty()) {
       good = false;
       fault(
           "keys",
           address,
-          "keys of another type than Paddock's: " + String.join(", ", keys.foreign()),
+          "keys of the wrong type: " + String.join(", ", keys.foreign()),
           "another client writes under pdk: - find it and delete these keys");
     }
     if (!keys.ending().isEmpty()) {
@@ -526,7 +526,7 @@ final class Judge {
     return error.contains("could not be reached")
             || error.startsWith("no answer")
             || error.startsWith("not sent")
-        ? "start it, or look at its log and the network"
+        ? "start it, or check its log and the network"
         : "";
   }
 
@@ -668,9 +668,9 @@ final class Judge {
             "redlock",
             node.address(),
             other.equals(node.address())
-                ? "it is named twice"
+                ? "it is listed twice"
                 : "it is the same server as " + other,
-            "it would have two votes: name each server once, and independent ones");
+            "it would have two votes: list only independent servers, each once");
       }
     }
   }
@@ -681,6 +681,6 @@ final class Judge {
         check,
         address,
         "not checked: the command is denied or unsupported (" + command + ")",
-        "allow " + command + " to have it checked");
+        "allow " + command + " to enable this check");
   }
 }

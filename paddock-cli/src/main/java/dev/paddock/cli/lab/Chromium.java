@@ -178,7 +178,7 @@ final class Chromium implements AutoCloseable {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(String.valueOf(cause.getMessage()), cause);
     } catch (TimeoutException e) {
-      throw new IOException("Chromium did not give " + what + " in " + LIMIT, e);
+      throw new IOException("Chromium did not provide " + what + " in " + LIMIT, e);
     }
   }
 
@@ -196,7 +196,7 @@ final class Chromium implements AutoCloseable {
     CompletableFuture<Map<String, Object>> reply = new CompletableFuture<>();
     pending.put(id, reply);
     try {
-      await(socket.sendText(Json.write(message), true), "way to " + method);
+      await(socket.sendText(Json.write(message), true), "a chance to send " + method);
       return await(reply, "a reply to " + method);
     } finally {
       pending.remove(id);

@@ -6,6 +6,7 @@ package dev.paddock.cli.lease;
 
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,8 @@ import picocli.CommandLine.Option;
       "  ./paddock lease list --redis redis://node1:6379,node2:6379 --json",
       "",
       "Exit code: 0 if there are leases, 1 if there are none, 3 if Redis is unreachable,",
-      "64 for invalid arguments."
+      "64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,

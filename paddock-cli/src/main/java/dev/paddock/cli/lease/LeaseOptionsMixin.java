@@ -35,7 +35,7 @@ final class LeaseOptionsMixin {
       paramLabel = "TIME",
       defaultValue = "1m",
       converter = Spans.class,
-      description = "longestLease of the Redlock's clients (default: ${DEFAULT-VALUE})")
+      description = "must match the Redlock's longestLease (default: ${DEFAULT-VALUE})")
   private Duration longestLease = Duration.ofMinutes(1);
 
   @FunctionalInterface

@@ -7,6 +7,7 @@ package dev.paddock.cli.lease;
 import dev.paddock.LeaseInspection;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Screen;
 import java.util.ArrayList;
@@ -35,7 +36,8 @@ import picocli.CommandLine.Parameters;
       "  ./paddock lease release nightly-report --force --yes   # in a script",
       "",
       "Exit code: 0 if released, 1 if not (free, held by another owner, or you declined),",
-      "3 if Redis is unreachable or timed out, 64 for invalid arguments."
+      "3 if Redis is unreachable or timed out, 64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -104,7 +106,8 @@ final class LeaseReleaseCommand implements Callable<Integer> {
       if (!json) {
         view.print(screen);
       }
-      Boolean answer = screen.confirm("Release it? A holder that still runs loses it.");
+      Boolean answer =
+          screen.confirm("Release it? A running holder will lose its lease but keep running.");
       if (answer == null) {
         throw options.refused("--force asks before it releases: without a terminal add --yes");
       }

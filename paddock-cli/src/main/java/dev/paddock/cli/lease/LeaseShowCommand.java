@@ -7,6 +7,7 @@ package dev.paddock.cli.lease;
 import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,8 @@ import picocli.CommandLine.Parameters;
       "      --old-primary redis://10.0.0.7:6379",
       "",
       "Exit code: 0 if one owner holds it, 1 if it is free, 2 if two owners hold it or parts of it,",
-      "3 if Redis is unreachable, 64 for invalid arguments."
+      "3 if Redis or a Redlock's majority is unreachable, 64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,
@@ -47,7 +49,7 @@ final class LeaseShowCommand implements Callable<Integer> {
   @Option(
       names = "--old-primary",
       paramLabel = "URI",
-      description = "a server that was the primary before a failover and still answers")
+      description = "also query this former primary, to detect two holders after a failover")
   private @Nullable String oldPrimary;
 
   @Option(names = "--json", description = "print one JSON object instead of text")

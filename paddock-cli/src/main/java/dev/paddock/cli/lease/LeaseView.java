@@ -227,12 +227,12 @@ record LeaseView(
       return "waiters unknown";
     }
     if (redlock) {
-      return waiting == 0 ? "nobody waits" : "somebody waits";
+      return waiting == 0 ? "no waiters" : "at least one waiter";
     }
     return switch (waiting) {
-      case 0 -> "nobody waits";
-      case 1 -> "one process waits";
-      default -> waiting + " processes wait";
+      case 0 -> "no waiters";
+      case 1 -> "1 waiting process";
+      default -> waiting + " waiting processes";
     };
   }
 

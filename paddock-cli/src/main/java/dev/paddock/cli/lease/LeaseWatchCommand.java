@@ -7,6 +7,7 @@ package dev.paddock.cli.lease;
 import dev.paddock.PaddockException;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Pausing;
 import dev.paddock.cli.tool.Screen;
@@ -39,7 +40,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Exit code: 0 when --for elapses, 130 after Ctrl-C, 3 if Redis is unreachable"
           + " at the start,",
-      "64 for invalid arguments."
+      "64 for invalid arguments.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,

@@ -118,7 +118,7 @@ final class Leases implements AutoCloseable {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof PaddockException known
           ? known
-          : new StoreException("the release has failed", e, true);
+          : new StoreException("the release failed", e, true);
     } catch (TimeoutException e) {
       throw new StoreException(
           "the release timed out and its outcome is unknown: check with lease show", e, true);

@@ -5,6 +5,7 @@
 package dev.paddock.cli.lease;
 
 import dev.paddock.cli.ProgramVersion;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.redis.RedlockBootstrap;
 import java.util.concurrent.Callable;
@@ -25,7 +26,8 @@ import picocli.CommandLine.Option;
       "  ./paddock lease bootstrap --redlock redis://a:6379 redis://b:6379 redis://c:6379",
       "",
       "Exit code: 0 if all servers vote, 1 if only a majority does, 3 if it failed, 64 for an",
-      "invalid argument."
+      "invalid argument.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,

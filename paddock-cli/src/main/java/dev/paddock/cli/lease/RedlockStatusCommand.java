@@ -7,6 +7,7 @@ package dev.paddock.cli.lease;
 import dev.paddock.LeaseInspection;
 import dev.paddock.cli.ProgramVersion;
 import dev.paddock.cli.process.Json;
+import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Screen;
 import java.util.List;
@@ -26,7 +27,8 @@ import picocli.CommandLine.Option;
       "  ./paddock lease status --redlock redis://a:6379 redis://b:6379 redis://c:6379",
       "",
       "Exit code: 0 if all vote, 1 if only a majority does, 2 without a majority, 3 if none is",
-      "reachable, 64 for an invalid argument."
+      "reachable, 64 for an invalid argument.",
+      AddressOptions.COMMON_HELP
     },
     mixinStandardHelpOptions = true,
     versionProvider = ProgramVersion.class,

@@ -97,7 +97,7 @@ final class Crew implements AutoCloseable {
     starting.lock();
     try {
       if (closed) {
-        throw new SoakException("the workers have been ended");
+        throw new SoakException("the workers have been stopped");
       }
       Worker worker = new Worker(slot + "." + started);
       started++;
@@ -141,7 +141,7 @@ final class Crew implements AutoCloseable {
 
       @Override
       public void gone() {
-        history.take(worker.name, new Said.Trouble("it ended by itself"));
+        history.take(worker.name, new Said.Trouble("it exited unexpectedly"));
         worker.ready.countDown();
         worker.done.countDown();
       }
@@ -188,7 +188,7 @@ final class Crew implements AutoCloseable {
         try {
           worker.process().say(Json.write(new Told.Outlive(now)));
         } catch (IOException e) {
-          complaints.println("Worker " + worker.name + " does not listen: " + e.getMessage());
+          complaints.println("Worker " + worker.name + " is unreachable: " + e.getMessage());
         }
       }
     }
@@ -200,12 +200,12 @@ final class Crew implements AutoCloseable {
       try {
         worker.process().say(Json.write(new Told.Stop()));
       } catch (IOException e) {
-        complaints.println("Worker " + worker.name + " does not listen: " + e.getMessage());
+        complaints.println("Worker " + worker.name + " is unreachable: " + e.getMessage());
       }
     }
     for (Worker worker : workers) {
       if (!worker.done.await(seconds, TimeUnit.SECONDS)) {
-        history.take(worker.name, new Said.Trouble("its calls do not end"));
+        history.take(worker.name, new Said.Trouble("its calls did not finish"));
       }
     }
   }

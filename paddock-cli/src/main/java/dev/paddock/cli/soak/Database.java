@@ -198,7 +198,7 @@ final class Database implements AutoCloseable {
             || System.nanoTime() - start > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
           process.destroyForcibly();
           throw new SoakException(
-              "PostgreSQL does not start: " + Files.readString(log, UTF_8).strip(), e);
+              "PostgreSQL did not start: " + Files.readString(log, UTF_8).strip(), e);
         }
         TimeUnit.MILLISECONDS.sleep(50);
       }
@@ -243,7 +243,7 @@ final class Database implements AutoCloseable {
         return new Database("H2 " + version, url, folder, List.of(), server::stop);
       }
     } catch (SQLException e) {
-      throw new IOException("H2 does not start: " + e.getMessage(), e);
+      throw new IOException("H2 did not start: " + e.getMessage(), e);
     }
   }
 

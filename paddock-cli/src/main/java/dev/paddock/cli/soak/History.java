@@ -313,18 +313,18 @@ final class History {
       add(
           new Violation(
               "errors",
-              "a call of worker " + worker + " for key " + odd.key() + " ended oddly",
+              "a call of worker " + worker + " for key " + odd.key() + " had an unexpected result",
               odd.begun(),
-              "a value, the failure of a load, or the end of a wait",
+              "a value, a load failure or a timeout",
               odd.error(),
               ofKey(odd.key(), odd.begun())));
     } else if (said instanceof Said.Unreadable unreadable) {
       add(
           new Violation(
               "errors",
-              "worker " + worker + " found something that it can't read",
+              "worker " + worker + " found an unreadable value",
               unreadable.at(),
-              "what Paddock itself has stored",
+              "a value that Paddock stored",
               unreadable.why()));
     } else if (said instanceof Said.Trouble trouble) {
       add(
@@ -457,7 +457,7 @@ final class History {
           load.begun, whose + " begins " + (load.leased ? "under a lease" : "without a lease"));
       recent.add(load.lostAt, whose + ": its lease is lost");
       recent.add(load.ended, whose + (load.failed ? " fails" : " ends"));
-      recent.add(load.fillAt, whose + ": its fill comes to " + load.fill);
+      recent.add(load.fillAt, whose + ": its fill outcome is " + load.fill);
     }
     for (LoadCheck.Reason reason : invalidations.getOrDefault(key, List.of())) {
       if (reason.what().equals("invalidated")) {

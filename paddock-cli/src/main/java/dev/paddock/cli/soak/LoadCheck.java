@@ -165,15 +165,15 @@ final class LoadCheck {
             + " without a reason since the load by worker "
             + previous.worker,
         load.begun,
-        "no load before the value ends, the lease is lost, or the load comes to nothing",
+        "no load until the value expires or is invalidated, the lease is lost, or a load stores nothing",
         "a load "
             + TimeUnit.NANOSECONDS.toMillis(load.begun - previous.begun)
-            + " ms after the begin of the one before, which "
+            + " ms after the start of the previous one, which "
             + (previous.ended == NEVER
                 ? "never ended"
                 : "took "
                     + TimeUnit.NANOSECONDS.toMillis(previous.ended - previous.begun)
-                    + " ms and came to "
+                    + " ms and had the outcome "
                     + previous.fill));
   }
 }

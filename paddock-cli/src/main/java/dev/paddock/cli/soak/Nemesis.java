@@ -175,7 +175,7 @@ final class Nemesis {
         return injectLink(fault, slot);
       }
       case SERVER_KILL, FAILOVER, SLOT_MOVE, PARTITION, SPLIT_BRAIN -> {
-        tell(fault, "of those that take writes: " + field.whoRules());
+        tell(fault, "primaries: " + field.whoRules());
         return injectAlone(fault);
       }
       default -> {

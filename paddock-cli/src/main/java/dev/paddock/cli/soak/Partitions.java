@@ -45,7 +45,7 @@ final class Partitions {
   static Partitions inOwnNetwork(Path folder) throws InterruptedException {
     if (!run("ip", "-o", "link", "show", "up").isBlank()) {
       throw new SoakException(
-          "it takes a network namespace, which ./paddock soak makes as root where nft is installed");
+          "requires a network namespace, which ./paddock soak creates when run as root with nft installed");
     }
     run("ip", "link", "set", "lo", "up");
     run("setpriv", "--regid=" + GROUP_MIN, "--clear-groups", "true");
@@ -136,7 +136,7 @@ final class Partitions {
       }
       return printed;
     } catch (IOException e) {
-      throw new SoakException("it takes Linux and the program " + words[0], e);
+      throw new SoakException("requires Linux and " + words[0], e);
     }
   }
 }

@@ -20,7 +20,7 @@ final class RecoveryCheck {
         violations.add(
             new Violation(
                 "recovery",
-                "no " + what + " after the last fault had been lifted",
+                "no " + what + " after the last fault ended",
                 health.from(),
                 "one within " + Terms.seconds(health.to() - health.from()) + " s",
                 "none"));

@@ -84,7 +84,7 @@ final class RedlockField implements Field {
         Fault.FAILOVER,
         "no replicas, which Redlock must not have",
         Fault.SPLIT_BRAIN,
-        "the servers know nothing of each other",
+        "the servers are independent",
         Fault.SLOT_MOVE,
         "no slots");
   }

@@ -58,7 +58,7 @@ final class RegisterCheck {
         violations.add(
             new Violation(
                 "register",
-                "fenced register " + register + " took a smaller token after a larger one",
+                "fenced register " + register + " accepted a smaller token after a larger one",
                 after.at,
                 "a token of " + before.token + " or more at " + after.to,
                 "token " + after.token));

@@ -13,7 +13,7 @@ import java.util.Map;
  * it survives if the worker is killed. Times use the machine's monotonic clock, which all processes
  * share.
  */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "said")
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
   @JsonSubTypes.Type(Said.Ready.class),
   @JsonSubTypes.Type(Said.Reads.class),

@@ -320,7 +320,7 @@ final class Soak implements AutoCloseable {
     history.violation(
         new Violation(
             "soak",
-            "the soak could not go on",
+            "the soak test was aborted",
             System.nanoTime(),
             "responsive servers and workers",
             e.toString() + (e.getCause() == null ? "" : ": " + e.getCause())));
@@ -417,12 +417,12 @@ final class Soak implements AutoCloseable {
     }
     if (stampede) {
       remarks.add(
-          "freshness is judged between failovers and of values that the store has kept; loads are"
-              + " judged between failovers and jumps of clocks");
+          "freshness is checked for stored values, except during failovers; loads are checked"
+              + " except during failovers and clock jumps");
     }
     Map<String, String> leftOut = new TreeMap<>();
     if (!settings.faults().isEmpty()) {
-      remarks.add("of the faults only " + String.join(", ", settings.faults()));
+      remarks.add("selected faults: " + String.join(", ", settings.faults()));
     }
     impossible.forEach(
         (fault, why) -> {

@@ -91,7 +91,7 @@ public final class SoakCommand implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description =
-          "only these faults, of: worker-stop, worker-kill, server-stop, server-kill, link-cut,"
+          "inject only these faults: worker-stop, worker-kill, server-stop, server-kill, link-cut,"
               + " link-slow, link-one-way, partition, split-brain, client-pause, client-kill,"
               + " script-flush, out-of-memory, failover, slot-move, clock-jump (default: all)")
   private List<String> faults = new ArrayList<>();
@@ -207,7 +207,7 @@ public final class SoakCommand implements Callable<Integer> {
     }
     if (!register && topologies.equals(List.of(Topology.REDLOCK))) {
       throw refused(
-          "--topology redlock keeps leases and no values: use --workload register, or none");
+          "--topology redlock stores only leases, not cached values: use --workload register");
     }
     if (!register) {
       topologies = topologies.stream().filter(Topology::caches).toList();

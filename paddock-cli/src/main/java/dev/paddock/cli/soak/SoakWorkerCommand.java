@@ -130,7 +130,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
         Thread.currentThread().interrupt();
       }
       if (thread.isAlive()) {
-        say(new Said.Trouble("a call does not come to its end"));
+        say(new Said.Trouble("a call did not finish"));
         break;
       }
     }

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** An instruction from the coordinator to a worker, sent as a line of JSON on standard input. */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "told")
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
   @JsonSubTypes.Type(Told.Hello.class),
   @JsonSubTypes.Type(Told.Outlive.class),

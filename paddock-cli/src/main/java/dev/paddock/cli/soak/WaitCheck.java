@@ -25,7 +25,7 @@ final class WaitCheck {
         "waits",
         "a call of worker " + worker + " for key " + key + " took too long",
         begun,
-        "at most " + Terms.seconds(Terms.CALL_MAX.toNanos()) + " s besides stalls",
+        "at most " + Terms.seconds(Terms.CALL_MAX.toNanos()) + " s, excluding stalls",
         Terms.seconds(ended - begun) + " s, of which the process ran " + Terms.seconds(ran) + " s");
   }
 

@@ -23,6 +23,18 @@ public final class AddressOptions {
   /** The environment variable that supplies the password when the URI has none. */
   public static final String PASSWORD_VARIABLE = "PADDOCK_REDIS_PASSWORD";
 
+  /** The end of the help text of every command that has these options. */
+  public static final String COMMON_HELP =
+      """
+      An internal error or a failed build exits with 70, and Ctrl-C with 130.
+
+      TIME needs a unit, as in 500ms, 1.5s, 5min, 1h30m, 7d or PT1M.
+      Other users of this machine can see your arguments, so keep passwords out of URIs. All nodes,
+      including Sentinels, get the same password. The Redis user needs the ACL rules for "tools".
+      For a private certificate authority, set JDK_JAVA_OPTIONS=-Djavax.net.ssl.trustStore=FILE.
+      NO_COLOR turns colors off, and CLICOLOR_FORCE=1 turns them on.\
+      """;
+
   private static final Duration TIMEOUT_MIN = Duration.ofMillis(10);
   private static final Duration TIMEOUT_MAX = Duration.ofMinutes(5);
 
@@ -46,7 +58,8 @@ public final class AddressOptions {
       names = "--redlock",
       paramLabel = "URI",
       arity = "1..*",
-      description = "the independent servers of a Redlock, one redis:// URI for each, all of them")
+      description =
+          "all servers of a Redlock, one redis:// URI each, spelled as in the application")
   private List<String> redlock = new ArrayList<>();
 
   @Option(names = "--user", paramLabel = "NAME", description = "ACL user, if the URI has none")
@@ -97,7 +110,7 @@ public final class AddressOptions {
    */
   public Address address() {
     if (redis != null && !redlock.isEmpty()) {
-      throw refused("--redis and --redlock exclude each other: name the servers once");
+      throw refused("--redis and --redlock are mutually exclusive");
     }
     try {
       if (!redlock.isEmpty()) {

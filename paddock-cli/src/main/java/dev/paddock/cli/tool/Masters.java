@@ -64,7 +64,7 @@ public final class Masters implements AutoCloseable {
         failed = e;
       }
     }
-    throw failed == null ? new StoreException("no server is named", null, false) : failed;
+    throw failed == null ? new StoreException("no server was specified", null, false) : failed;
   }
 
   /** Returns the connection to the master that owns the key. */
@@ -120,7 +120,7 @@ public final class Masters implements AutoCloseable {
   private RedisURI like(RedisClusterNode node) {
     if (node.getUri() == null) {
       throw new StoreException(
-          "the cluster knows no address of its master " + node.getNodeId(), null, false);
+          "the cluster has no address for master " + node.getNodeId(), null, false);
     }
     RedisURI first = address.named().get(0);
     return RedisURI.builder()

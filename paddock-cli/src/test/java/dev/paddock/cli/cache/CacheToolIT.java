@@ -85,7 +85,7 @@ final class CacheToolIT {
       assertThat(report.payloadBytes()).isEqualTo(5);
 
       posts.expire("42");
-      assertThat(show(server, "42").out()).contains("stale for", "made stale by hand: no epoch");
+      assertThat(show(server, "42").out()).contains("stale for", "expired manually (no epoch)");
 
       server.console().command("SET", "shop:posts:7", "not ours");
       Ran foreign = show(server, "7");
@@ -126,7 +126,8 @@ final class CacheToolIT {
         assertThat(report.loader()).matches("[0-9a-f]{32}");
         assertThat(show(server, "1").out())
             .contains(
-                report.loader() + " loads: granted or renewed", "no other process is waiting");
+                report.loader() + " is loading: lease granted or renewed",
+                "no other process is waiting");
       } finally {
         go.countDown();
       }
@@ -206,13 +207,13 @@ final class CacheToolIT {
           .isEqualTo(CacheInvalidateCommand.Outcome.BARRIER_RAISED);
 
       Ran mistyped = cache("invalidate", "psots[2]", "--all", "--yes", at[0], at[1]);
-      assertThat(mistyped.out()).contains("no value of such a cache is stored: check the name");
+      assertThat(mistyped.out()).contains("no values were found for this cache: check the name");
       assertThat(cache("invalidate", "osts[2]", "--all", "--yes", at[1]).out())
           .as("a part of another name")
-          .contains("no value of such a cache is stored: check the name");
+          .contains("no values were found for this cache: check the name");
       assertThat(mistyped.exitCode()).isEqualTo(ExitCodes.NO);
       Ran unprefixed = cache("invalidate", "posts[2]", "--all", "--yes", at[1]);
-      assertThat(unprefixed.out()).contains("there are some of shop:posts[2]: add --prefix shop:");
+      assertThat(unprefixed.out()).contains("some exist for shop:posts[2]: add --prefix shop:");
       assertThat(cache("show", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
       assertThat(cache("invalidate", "posts[2]", "7", at[1]).out()).contains("add --prefix shop:");
 
@@ -307,7 +308,8 @@ final class CacheToolIT {
       for (String key : new String[] {"1", "2", "3", "4"}) {
         posts.put(key, "value");
         Ran ran = cache("show", "posts", key, "--prefix=shop:", "--redis=" + cluster.uri());
-        assertThat(ran.out()).contains("fresh for another", "for another", "put, or made stale");
+        assertThat(ran.out())
+            .contains("fresh for another", "for another", "put, or expired manually");
         assertThat(ran.exitCode()).isZero();
       }
       CacheInvalidateCommand.Report deleted =
@@ -387,7 +389,7 @@ final class CacheToolIT {
       assertThat(cache("invalidate", "posts", "--prefix=shop:", "--all", "--yes", at).exitCode())
           .isZero();
       assertThat(show(server, "1", "--json").out())
-          .contains("if that was built with tagLag", "\"outdatedBy\":[]", "\"cleared\":true");
+          .contains("if the cache uses tagLag", "\"outdatedBy\":[]", "\"cleared\":true");
     }
   }
 

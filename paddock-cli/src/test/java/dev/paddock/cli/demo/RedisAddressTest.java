@@ -50,7 +50,7 @@ final class RedisAddressTest {
       assertThatThrownBy(() -> RedisAddress.awaitOwn(uri, Duration.ofSeconds(1)))
           .isInstanceOf(DemoException.class)
           .hasMessage(
-              "the Redis that was started here did not answer within 1 s: this machine is too busy;"
+              "the demo's own Redis did not answer within 1 s: this machine is too busy;"
                   + " try again");
     }
   }

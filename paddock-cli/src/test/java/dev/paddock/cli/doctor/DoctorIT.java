@@ -130,7 +130,7 @@ final class DoctorIT {
         assertThat(ran.out())
             .contains("FAULT    keys", "1 key has no TTL", "}:kept")
             .contains("warning  keys", "1 key lasts longer", "}:other (47 h)")
-            .contains("keys of another type", "}:foreign (string)");
+            .contains("keys of the wrong type", "}:foreign (string)");
         assertThat(ran.exitCode()).isEqualTo(2);
         assertThat(doctorOf(server, "--scan-keys", "0").exitCode()).isZero();
       }
@@ -176,7 +176,7 @@ final class DoctorIT {
       RedisServerProcess replica = servers.replicas().get(0);
       Ran well = doctorOf(servers.primary(), "--for", "cache");
       assertThat(well.out())
-          .contains("OK       replica       in sync", "has its link to", "the clocks differ by")
+          .contains("OK       replica       in sync", "connected to", "the clocks differ by")
           .contains("All is well.");
       assertThat(doctorOf(servers.primary()).out())
           .contains("warning  replica", "min-replicas-to-write 0");
@@ -213,7 +213,7 @@ final class DoctorIT {
       await()
           .atMost(LIMIT)
           .until(() -> replica.console().text("INFO", "replication").contains("link_status:down"));
-      assertThat(doctorOf(replica).out()).contains("has no link to its primary");
+      assertThat(doctorOf(replica).out()).contains("is disconnected from its primary");
     }
   }
 
@@ -264,7 +264,7 @@ final class DoctorIT {
           .contains("FAULT    redlock       it is the same server as 127.0.0.1:" + a.port())
           .doesNotContain("it rejoins automatically");
       Ran same = doctor("--redlock", a.uri(), b.uri(), a.uri());
-      assertThat(same.out()).contains("it is named twice");
+      assertThat(same.out()).contains("it is listed twice");
       assertThat(same.exitCode()).isEqualTo(2);
 
       b.console().command("CONFIG", "SET", "maxmemory-policy", "volatile-ttl");
@@ -273,7 +273,7 @@ final class DoctorIT {
       assertThat(broken.out())
           .contains("volatile-ttl may evict votes", "Redlock refuses such a server")
           .contains("FAULT    connection", "1 of 3 servers vote")
-          .contains("start it, or look at its log: leases are granted")
+          .contains("start it, or check its log: leases are granted")
           .doesNotContain("loads independently", "it rejoins automatically");
     }
   }
@@ -286,9 +286,9 @@ final class DoctorIT {
           .untilAsserted(
               () ->
                   assertThat(doctor("--redis", group.uri(), "--for", "cache").out())
-                      .contains("3 Sentinels watch over it", "All is well."));
+                      .contains("3 Sentinels monitor the primary", "All is well."));
       assertThat(doctor("--redis", group.uri().replace("#mymaster", "#other")).out())
-          .contains("it knows no primary \"other\"");
+          .contains("it does not monitor a primary named \"other\"");
       assertThat(Ran.run(new LeaseCommand(), "show", "x", "--redis", group.uri()).out())
           .contains("x: free", "nobody waits");
       assertThat(Ran.run(new CacheCommand(), "show", "posts", "1", "--redis", group.uri()).out())
@@ -300,7 +300,7 @@ final class DoctorIT {
           .contains("it is a Sentinel", "redis-sentinel://" + mistaken + "/0#mymaster")
           .doesNotContain("OK ", "persistence");
       assertThat(Ran.run(new LeaseCommand(), "show", "x", "--redis", "redis://" + mistaken).err())
-          .contains("is a Sentinel, which keeps no data");
+          .contains("is a Sentinel, which stores no data");
 
       group.sentinels().get(0).kill();
       Ran ran = doctor("--redis", group.uri(), "--for", "cache");

@@ -62,14 +62,14 @@ final class LeaseToolIT {
         LeaseLock second = LeaseLock.connect(server.uri())) {
       String at = "--redis=" + server.uri();
       Ran free = lease("show", "nightly", at);
-      assertThat(free.out()).contains("nightly: free", "nobody waits");
+      assertThat(free.out()).contains("nightly: free", "no waiters");
       assertThat(free.exitCode()).isEqualTo(ExitCodes.NO);
       assertThat(lease("list", at).exitCode()).isEqualTo(ExitCodes.NO);
 
       Lease lease = held(lock, "nightly");
       Ran shown = lease("show", "nightly", at);
       assertThat(shown.out())
-          .contains("nightly: held by ", Long.toString(lease.fencingToken()), "nobody waits")
+          .contains("nightly: held by ", Long.toString(lease.fencingToken()), "no waiters")
           .contains("127.0.0.1:" + server.port() + " ");
       assertThat(shown.exitCode()).isZero();
       assertThat(shown.out()).contains("holder: " + lease.holder());
@@ -83,7 +83,7 @@ final class LeaseToolIT {
       await()
           .atMost(LIMIT)
           .untilAsserted(
-              () -> assertThat(lease("show", "nightly", at).out()).contains("one process waits"));
+              () -> assertThat(lease("show", "nightly", at).out()).contains("1 waiting process"));
       assertThat(lease("list", at).out())
           .contains("nightly: held by " + owner, "holder: " + lease.holder());
 
@@ -144,7 +144,7 @@ final class LeaseToolIT {
       assertThat(lease("show", "stuck", at).out())
           .contains(", forever: its key has no TTL", "no TTL!")
           .doesNotContain("for 0 ms");
-      assertThat(lease("list", at).out()).contains("forever: its key has no TTL, nobody waits");
+      assertThat(lease("list", at).out()).contains("forever: its key has no TTL, no waiters");
       assertThat(report("show", "stuck", at, "--json").nodes().get(0).remainingMillis())
           .isEqualTo(-1);
 
@@ -200,7 +200,7 @@ final class LeaseToolIT {
       try (LeaseLock lock = LeaseLock.newBuilder().store(LettuceRedis.redlock(uris)).build()) {
         Lease lease = held(lock, "reindex");
         Ran shown = lease("show", "reindex", at);
-        assertThat(shown.out()).contains("held by", " of 3 servers", "nobody waits");
+        assertThat(shown.out()).contains("held by", " of 3 servers", "no waiters");
         assertThat(shown.out()).contains(Long.toString(lease.fencingToken()));
         assertThat(shown.out()).contains("Redis key: pdk:{redlock}:l:reindex");
         assertThat(report("show", "reindex", at, "--json").redisKey())
@@ -229,7 +229,7 @@ final class LeaseToolIT {
       for (String name : List.of("one", "two", "three", "four")) {
         Lease lease = held(lock, name);
         Ran ran = lease("show", name, "--redis=" + cluster.uri());
-        assertThat(ran.out()).contains(Long.toString(lease.fencingToken()), "nobody waits");
+        assertThat(ran.out()).contains(Long.toString(lease.fencingToken()), "no waiters");
       }
       assertThat(lease("list", "--redis=" + cluster.uri()).out().lines()).hasSize(4);
     }
@@ -253,7 +253,7 @@ final class LeaseToolIT {
         boolean unused = new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS);
       }
       Ran ran = requireNonNull(watching.get());
-      assertThat(ran.out()).contains("  free, nobody waits").contains("  held by ", ", token ");
+      assertThat(ran.out()).contains("  free, no waiters").contains("  held by ", ", token ");
       assertThat(ran.exitCode()).isZero();
     }
   }

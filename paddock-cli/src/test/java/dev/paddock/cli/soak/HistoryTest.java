@@ -123,7 +123,7 @@ final class HistoryTest {
         .asInstanceOf(InstanceOfAssertFactories.list(String.class))
         .containsSubsequence(
             "  -0.520 s  load of worker 0.0 begins under a lease",
-            "  -0.410 s  load of worker 0.0: its fill comes to STORED",
+            "  -0.410 s  load of worker 0.0: its fill outcome is STORED",
             "  -0.120 s  an invalidation begins",
             "  -0.118 s  an invalidation is acknowledged",
             "  -0.115 s  load of worker 1.1 begins under a lease",
@@ -232,7 +232,7 @@ final class HistoryTest {
   void judge_oddEndsOfCallsAndWorkers_areFound() {
     history.take("0.0", new Said.OddError(1, 1, 2, "StoreException"));
     history.take("0.0", new Said.Unreadable(3, "foreign bytes"));
-    history.take("0.0", new Said.Trouble("it ended by itself"));
+    history.take("0.0", new Said.Trouble("it exited unexpectedly"));
 
     assertThat(checks()).containsExactly("errors", "errors", "errors");
   }
@@ -281,8 +281,8 @@ final class HistoryTest {
     assertThat(history.judge(values(1, 0)).violations())
         .extracting(Violation::what)
         .containsExactly(
-            "no update of fenced register 0 after the last fault had been lifted",
-            "no value from the store in worker 1 after the last fault had been lifted");
+            "no update of fenced register 0 after the last fault ended",
+            "no value from the store in worker 1 after the last fault ended");
   }
 
   @Test

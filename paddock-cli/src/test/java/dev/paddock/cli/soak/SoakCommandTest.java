@@ -108,6 +108,6 @@ final class SoakCommandTest {
 
     assertThatThrownBy(command::settings)
         .isInstanceOf(ParameterException.class)
-        .hasMessageContaining("keeps leases and no values");
+        .hasMessageContaining("stores only leases, not cached values");
   }
 }

@@ -164,10 +164,10 @@ final class ToolOptionsTest {
       value = {
         "doctor --redis=http://:geheim@h|it does not begin with redis://",
         "doctor --redis=redis://:geheim@h/x|not a database number",
-        "doctor --redis=redis://h --redlock redis://g|exclude each other",
+        "doctor --redis=redis://h --redlock redis://g|mutually exclusive",
         "doctor --redlock=redis-sentinel://h:1#m|cannot use Sentinel",
         "doctor --redis=redis://h --for=values|must be any of cache,",
-        "doctor --redis=redlock://a:1,b:1,c:1 --for=cache|keeps leases and no values",
+        "doctor --redis=redlock://a:1,b:1,c:1 --for=cache|stores only leases, not cached values",
         "doctor --redis=redis://h --pings=0|from 1 to 100000",
         "doctor --redis=redis://h --timeout=1|200ms, 1.5s",
         "doctor --redis=redis://h --timeout=6m|from 10ms to 5m",
@@ -183,7 +183,7 @@ final class ToolOptionsTest {
         "cache show posts --redis=redis://h|KEY",
         "cache invalidate posts --redis=redis://h|one of KEY, --tag TAG and --all",
         "cache invalidate posts 1 --tag=x --redis=redis://h|one of KEY, --tag TAG and --all",
-        "cache invalidate posts --tag=x --stale --redis=redis://h|are for a KEY",
+        "cache invalidate posts --tag=x --stale --redis=redis://h|require a KEY",
         "cache show posts 1 --redis=redlock://a:1,b:1,c:1|no cached values"
       })
   void arguments_thatAreWrong_areRefusedWithTheReasonAndNoSecret(String line, String reason) {
